@@ -247,7 +247,7 @@ neon: ## compare the vector distances in arm64's NEON instructions with those in
 	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
 
 ##@ Benchmarks
-.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-sick bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage bench-copy bench-migrate restart wide
+.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage bench-copy bench-migrate restart wide
 
 bench: build ## Helenus, Cassandra and a server that stores nothing in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
@@ -271,6 +271,9 @@ bench-far: build ## rings of five with a delay between the nodes, beside Cassand
 bench-sick: build ## the share of requests that fail while one of three nodes is sick, beside Cassandra; about half an hour (needs Linux, root, nftables, strace, Python 3, Java and Maven; BENCHFLAGS=--help)
 	.cache/sick/bin/python -c 'import cassandra' 2>/dev/null || { python3 -m venv .cache/sick && .cache/sick/bin/pip install -q cassandra-driver==3.30.1; }
 	PYTHONPATH=integration/bench .cache/sick/bin/python -m sick $(BIN) $(BENCHFLAGS)
+
+bench-neighbours: build ## what a light client feels beside nine kinds of flood, on one node and on three, beside Cassandra (needs Java and Maven)
+	cd integration && for nodes in 1 3; do $(GO) run ./bench -neighbours $$nodes -seconds 4 $(BENCHFLAGS) $(CURDIR)/$(BIN) || exit; done
 
 bench-transactions: build ## transfers between accounts on one node and on three, beside Cassandra 6.0-alpha2 (needs Java and Maven)
 	cd integration && for nodes in 1 3; do $(GO) run ./bench -transfers $$nodes -seconds 5 -warmup $$((30 + 30 * nodes)) $(BENCHFLAGS) $(CURDIR)/$(BIN) || exit; done

@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/invariant"
 	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/internal/workers"
@@ -39,16 +40,17 @@ type core struct {
 	meta   *metadata.Service
 	net    network
 	// This field points to the same object as the field "net". It is nil on a standalone node.
-	peers    *peers
-	engine   *storage.Engine
-	coord    *coordinator.Coordinator
-	replica  *replica.Replica
-	runner   *transaction.Runner
-	modes    *transaction.Modes
-	gaps     *refill.Gaps // the rows that this node has lost
-	events   *tableevents.Log
-	settings *tuning.Store
-	clock    *clock.Clock
+	peers     *peers
+	engine    *storage.Engine
+	coord     *coordinator.Coordinator
+	replica   *replica.Replica
+	runner    *transaction.Runner
+	modes     *transaction.Modes
+	gaps      *refill.Gaps // the rows that this node has lost
+	events    *tableevents.Log
+	settings  *tuning.Store
+	scheduler *fair.Scheduler
+	clock     *clock.Clock
 	// lastRan is the time at which the node last ran before this start, as recorded in its data folder.
 	lastRan time.Time
 	uuids   *clock.UUIDs
@@ -87,6 +89,7 @@ func newCore(o Options, random *rand.Rand) *core {
 	n.life, n.end = context.WithCancel(context.Background())
 	n.undrained, n.beginDrain = context.WithCancel(context.Background())
 	n.facts.Store(&Facts{})
+	n.scheduler = n.newScheduler()
 	n.lastRan = n.openClock()
 	n.uuids = clock.NewUUIDs(n.clock, random)
 	n.disks = watchDisks(&n.opts)

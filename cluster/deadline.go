@@ -21,10 +21,12 @@ type deadline struct {
 // context.
 func withDeadline(parent context.Context, at time.Time) (context.Context, context.CancelFunc) {
 	d := &deadline{Context: parent, at: at}
-	return d, func() {
-		if d.cancel != nil {
-			d.cancel()
-		}
+	return d, d.stop
+}
+
+func (d *deadline) stop() {
+	if d.cancel != nil {
+		d.cancel()
 	}
 }
 

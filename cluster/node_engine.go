@@ -53,6 +53,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 // openStorage opens the storage engine and replays its commit log. The parameter "last" describes the node's previous run, or is nil.
 func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *storage.Engine, stats storage.Stats, err error) {
 	o := n.opts.Storage
+	o.Scheduler = n.scheduler
 	o.Partitioner, o.FS, o.Folder, o.HostID, o.Log = n.opts.Partitioner, n.opts.FS, n.folder, &n.self.ID, n.opts.Log
 	o.Compaction.PurgeLimit, o.Compaction.Bootstrapping = n.Repairs.purgeLimit, n.Joining
 	o.Compaction.Now, o.Compaction.Latest = n.clock.Earliest, n.clock.Latest
@@ -123,7 +124,7 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 		}
 	}
 	n.coord = coordinator.New(coordinator.Options{
-		Hints: hints, Batchlog: batchlog, MaxMessage: maxMessage, Health: n.Health, VotesSync: options.SyncVotes,
+		Hints: hints, Batchlog: batchlog, MaxMessage: maxMessage, Health: n.Health, Slowed: func() bool { return n.engine.Behind() && n.HasPeers() }, VotesSync: options.SyncVotes,
 		Self: n.self, Replica: local, Net: n.net, Clock: timers{}, Count: n.clock.Count, Trusted: n.clock.Trusted,
 		Token: token, Micros: n.clock.Timestamp, Random: rand.Int64N, NewID: n.uuids.Next,
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },

@@ -55,6 +55,9 @@ func (n *Node) newPeers() *peers {
 				if r.Trace != [16]byte{} && reply != nil {
 					reply = n.Proxy.tracer.Serve(v, r, reply)
 				}
+				if v == messaging.Write || v == messaging.PaxosPropose {
+					n.scheduler.NoteShort(time.Now())
+				}
 				(*h)(r, reply)
 			} else if reply != nil {
 				reply(nil, errStarting)
@@ -63,6 +66,7 @@ func (n *Node) newPeers() *peers {
 	}
 	p.Messenger.Handle(messaging.TraceEvents, n.Proxy.tracer.Receive)
 	p.Messenger.Handle(messaging.ReadClock, n.clock.Serve)
+	p.Messenger.Handle(messaging.Cancel, n.serveCancel)
 	p.HandleStreams(n.Members.serveStream)
 	p.Messenger.Handle(messaging.Quiesce, n.Clients.serveQuiesce)
 	p.Messenger.Handle(messaging.Sees, func(r *messaging.Request, reply func([]byte, error)) {
@@ -81,7 +85,7 @@ func (n *Node) serve() {
 	late := lateNetwork{p}
 	late.Handle(messaging.TruncateStep, n.Truncator.serveTruncationStep)
 	n.replica.Serve(replica.Peers{
-		Net: late, Await: n.awaitEpoch, Spawn: spawn, Fence: n.Members.fence,
+		Net: late, Await: n.awaitEpoch, Spawn: spawn, Fence: n.Members.fence, Paced: n.pace,
 		Context: func(d time.Time) (context.Context, context.CancelFunc) { return withDeadline(n.life, d) },
 	})
 	n.coord.Serve(late, spawn)

@@ -63,6 +63,8 @@ type Options struct {
 	Timeouts  Timeouts
 	// Tuning holds the initial values of the settings that nodetool can change.
 	Tuning tuning.Values
+	// ScanCores limits the processors that split scans use together. 0 means all.
+	ScanCores int
 	// ChecksLogins is set if clients must log in, so that the rows of system_auth decide who gets access.
 	ChecksLogins bool
 	// MaterializedViews allows clients to create materialized views.

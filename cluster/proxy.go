@@ -104,6 +104,9 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 // DiskWaits returns the tracker that shows whether reads wait for the disk. It returns nil for a node that keeps its data only in memory.
 func (px *proxy) DiskWaits() *sstable.DiskWaits { return px.engine.DiskWaits() }
 
+// WritesSlowed reports whether the storage engine delays writes.
+func (px *proxy) WritesSlowed() bool { return px.engine.Pressed() }
+
 // Split implements exec.Splitter. It splits only scans that this node can answer alone, and returns nil for all other reads.
 func (px *proxy) Split(rd *request.Read, cl cql.Consistency) *request.Split {
 	p, err := px.placement(rd.Table)

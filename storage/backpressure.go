@@ -106,3 +106,6 @@ func (p *backPressure) tables() int {
 	}
 	return 0
 }
+
+// Behind reports whether the writes of some table are slowed, because its compaction is behind.
+func (e *Engine) Behind() bool { return e.throttle.backlogs.brakes.Load() != nil }

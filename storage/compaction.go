@@ -48,7 +48,7 @@ func (e *Engine) newCompactions() *compaction.Manager {
 		Replacing: func(table schema.UUID, t *compaction.Task, removed []*compaction.Table, added []compaction.Output) func(bool) {
 			return e.arrivals.Replacing(table, t, removed, added)
 		},
-		Behind: behind, BacklogLimit: e.throttle.backlogs.limit,
+		Scheduler: e.opts.Scheduler, Behind: behind, BacklogLimit: e.throttle.backlogs.limit,
 		Completed: e.history.Add, FS: e.opts.FS, Throughput: o.Throughput, Concurrent: o.Concurrent, Paused: o.Paused, Bootstrapping: o.Bootstrapping,
 		PurgeLimit: o.PurgeLimit, Now: o.Now, Log: e.opts.Log, Owed: e.MemoryBytes, Obsolete: o.Obsolete, Salvaging: e.salvaging, Damaged: e.opts.Damaged,
 		LongestTTL: func(table schema.UUID) int32 {

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/commitlog"
@@ -121,6 +122,8 @@ type Options struct {
 	// Log receives errors of background work; nil discards them.
 	Log        *slog.Logger
 	Compaction CompactionOptions
+	// Scheduler, unless nil, makes compactions and the reads of repairs give way to clients.
+	Scheduler *fair.Scheduler
 
 	tiny bool // see withTinyBudget
 }

@@ -60,7 +60,7 @@ const (
 	// compactionCost is roughly the memory of one compaction's read and write buffers.
 	compactionCost = 16 << 20
 	compactionPart = 8
-	// longReadCost is how much of the memory for requests it takes to let one more long read run at the same moment. Each running read makes
+	// longReadCost is how much of the memory for requests it takes to let split scans use one more core. Each core makes
 	// garbage, and a machine with many cores may have little memory.
 	longReadCost = 32 << 20
 )

@@ -7,6 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/checkup"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/internal/fair"
 )
 
 // inspection handles the two admin operations that query all nodes, "checkup" and "vitals".
@@ -30,7 +31,7 @@ func newInspection(cfg *config.Config, f *Options, b *Budget, node *cluster.Node
 			if _, exists, err := l.roles.Login("cassandra"); !exists {
 				return false, err
 			}
-			_, refusal := l.password.Login([]byte("\x00cassandra\x00cassandra"))
+			_, refusal := l.password.Login(context.Background(), []byte("\x00cassandra\x00cassandra"), fair.Party{})
 			return refusal == nil, nil
 		},
 	})

@@ -4,12 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/netip"
+	"runtime"
 	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/planner/session"
 )
@@ -22,6 +28,9 @@ type logins struct {
 	// This field checks passwords. It is nil if clients can log in only with certificates.
 	password     *auth.Password
 	certificates bool
+	log          *slog.Logger
+	// failureLines limits the log lines about failed logins, because anybody can cause them.
+	failureLines *rate.Limiter
 }
 
 // startLogins creates the default role and makes clients log in, if the settings ask for it.
@@ -48,9 +57,11 @@ func startLogins(
 		}
 	}
 	tasks.Go(func() { roles.Refresh(ctx) })
-	l := &logins{class: cfg.Authenticator, roles: roles, sessions: sessions, certificates: certificate}
+	l := &logins{class: cfg.Authenticator, roles: roles, sessions: sessions, certificates: certificate, log: native.log}
+	l.failureLines = rate.NewLimiter(rate.Every(3*time.Second), 20)
 	if password {
-		l.password, err = auth.NewPassword(roles.Login, cfg.Clients.ParallelLogins)
+		// bcrypt cannot take turns, so it leaves one processor free.
+		l.password, err = auth.NewPassword(roles.Login, min(cfg.Clients.ParallelLogins, runtime.GOMAXPROCS(0)-1))
 	}
 	native.options.Auth = l
 	return err
@@ -64,7 +75,10 @@ func (l *logins) Login(c *server.Conn, token []byte) (user string, err error) {
 	if chain := c.Certificates(); l.password == nil || l.certificates && len(chain) > 0 {
 		user, err = auth.CertificateLogin(chain, l.roles.Identity)
 	} else {
-		user, err = l.password.Login(token)
+		user, err = l.password.Login(c.Context(), token, c.Party(auth.ClaimedRole(token)))
+	}
+	if err != nil && l.failureLines.Allow() {
+		l.log.Warn("A login has failed", slog.Any("client", c.RemoteAddr()), slog.Any("reason", err))
 	}
 	l.sessions.AuditLogin(c, user, err)
 	return user, err
@@ -79,7 +93,7 @@ func (l *logins) superuser(ctx context.Context, role, password string, from neti
 	case role == "cassandra" && password == "cassandra" && !from.IsLoopback():
 		return errors.New("the first password counts on this machine alone")
 	}
-	user, err := l.password.Login([]byte("\x00" + role + "\x00" + password))
+	user, err := l.password.Login(ctx, []byte("\x00"+role+"\x00"+password), fair.Party{}) // no CQL client shares this party
 	if err != nil {
 		return err
 	}

@@ -136,7 +136,6 @@ func (t *nativeTransport) Quiesce(on bool) {
 
 // This method is called when the disk stalls. It lets other requests proceed while some requests wait for the disk.
 func (t *nativeTransport) relieve() {
-	t.sessions.DiskStalled()
 	if s := t.server.Load(); s != nil {
 		s.Relieve()
 	}

@@ -99,6 +99,7 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 			CAS: cfg.CASTimeout, Truncate: cfg.TruncateTimeout, Misc: cfg.RequestTimeout,
 		},
 	}
+	o.ScanCores = int(max(b.work/longReadCost, 1)) + 1
 	o.KeepTokens, o.FailWrites = f.KeepTokens, f.FailWrites
 	o.ChecksLogins = cfg.Authenticator != "AllowAllAuthenticator"
 	o.Tables, o.TraceTTL = cfg.Tables, cfg.Clients.TraceTTL
@@ -306,13 +307,15 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	rails.checkDisks()
 	tasks.Go(func() { rails.watchDisks(ctx) })
 	native.controls.parts = append(native.controls.parts, rails, certificateFiles{native.certs, native.adminCerts, node},
-		cidrGroups{roles}, &authCaches{roles: roles, changed: map[string]string{}})
+		cidrGroups{roles}, queryControl{native}, &authCaches{roles: roles, changed: map[string]string{}})
 	sessions := session.New(session.Options{
 		Access: roles, Backend: node.Backend(), Partitioner: node.Partitioner(), Migration: native.migration, Feeds: node.Feeds,
-		Waits: func(write bool) bool { return write && synced || node.HasPeers() || native.migration.Active() },
+		Waits: func(write bool) bool {
+			return write && (synced || node.Proxy.WritesSlowed()) || node.HasPeers() || native.migration.Active()
+		},
 		Clock: node.Clock().Request, Cold: node.Proxy.DiskWaits().Cold, Timeouts: node.Settings.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
-		LongReads:     int(max(b.work/longReadCost, 1)),
+		Scheduler:     node.Scheduler(),
 		UserFunctions: function.UserSettings(cfg.Functions), Masking: cfg.Tables.Masking, Dialect: cfg.Tables.Dialect,
 		BatchLimits: exec.BatchLimits{
 			WarnBytes: int(cfg.BatchWarnBytes), FailBytes: int(cfg.BatchFailBytes), UnloggedPartitions: cfg.UnloggedBatchPartitions,
@@ -329,7 +332,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	native.onlyV5.Store(!cfg.OlderProtocols)
 	native.options = server.Options{
 		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads,
-		Handler: sessions, FlushLog: node.FlushLog, Refusal: node.Health.Refusal, Logger: native.log,
+		Handler: sessions, Scheduler: node.Scheduler(), FlushLog: node.FlushLog, Refusal: node.Health.Refusal, Logger: native.log,
 		Limits: server.Limits{
 			MaxFrame: int(cfg.MaxFrameBytes), MaxBytes: b.requests, MaxLargeBytes: b.large, Memory: native.memory,
 			MaxConnections: max(cfg.MaxConnections, 0), MaxConnectionsPerAddress: max(cfg.MaxConnectionsPerIP, 0),

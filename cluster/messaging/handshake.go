@@ -11,7 +11,9 @@ import (
 // The supported protocol versions. A connection uses the highest that both sides know.
 const (
 	minVersion = 1
-	maxVersion = 1
+	maxVersion = tagVersion
+	// tagVersion is the first version whose requests may have a tag.
+	tagVersion = 2
 )
 
 // magic begins a handshake in both directions.

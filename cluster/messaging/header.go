@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/fair"
 )
 
 // kind says what a message is.
@@ -24,13 +25,15 @@ const (
 	wantsReply = 0x04
 	// traced marks a request whose header includes a trace id.
 	traced = 0x08
+	// tagged marks a request whose header includes a fair.Tag.
+	tagged = 0x10
 )
 
 // header precedes a message's body.
 type header struct {
 	kind   kind
 	answer bool // an answer is wanted
-	// The fields "verb", "epoch", "budget" and "trace" are set only in a request.
+	// The fields "verb", "epoch", "budget", "trace" and "tag" are set only in a request.
 	verb Verb
 	// size is the size of the body in bytes.
 	size int
@@ -39,19 +42,22 @@ type header struct {
 	epoch  uint64
 	budget time.Duration // the sender's remaining timeout, in whole microseconds
 	trace  [16]byte
+	tag    fair.Tag
 }
 
-// replyHeader and requestHeader are the sizes in bytes of headers without a trace id. maxHeader includes a trace id.
+// replyHeader and requestHeader are the sizes in bytes of headers without a trace id and a tag. maxHeader includes both.
 const (
 	replyHeader   = 13
 	requestHeader = 27
-	maxHeader     = requestHeader + 16
+	maxHeader     = requestHeader + 16 + tagBytes
+	tagBytes      = 19
 )
 
 // append appends the header.
 //
 //	u32 size, u8 kind, u64 id                                      of every message
 //	u16 verb, u64 epoch, u32 budget, 16 bytes trace if it has one  of a request
+//	u32 role, address, connection and request, u16 shares, u8 deep of a request that has a tag
 func (h *header) append(dst []byte) []byte {
 	k := byte(h.kind)
 	if h.answer {
@@ -59,6 +65,9 @@ func (h *header) append(dst []byte) []byte {
 	}
 	if h.trace != [16]byte{} {
 		k |= traced
+	}
+	if h.tag.Conn != 0 {
+		k |= tagged
 	}
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(h.size))
 	dst = append(dst, k)
@@ -71,6 +80,14 @@ func (h *header) append(dst []byte) []byte {
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(min(max(h.budget.Microseconds(), 0), math.MaxUint32)))
 	if k&traced != 0 {
 		dst = append(dst, h.trace[:]...)
+	}
+	if k&tagged != 0 {
+		for _, x := range [...]uint32{h.tag.Role, h.tag.Address, h.tag.Conn, h.tag.Request} {
+			dst = binary.LittleEndian.AppendUint32(dst, x)
+		}
+		if dst = append(binary.LittleEndian.AppendUint16(dst, h.tag.Shares), 0); h.tag.Deep {
+			dst[len(dst)-1] = 1
+		}
 	}
 	return dst
 }
@@ -88,12 +105,16 @@ func (h *header) parse(b []byte) (n int, err error) {
 		}
 		return replyHeader, nil
 	}
-	if k&^(wantsReply|traced) != 0 {
+	if k&^(wantsReply|traced|tagged) != 0 {
 		return 0, errFrame("unknown kind %#x of message", k)
 	}
 	n = requestHeader
 	if k&traced != 0 {
-		n = maxHeader
+		n += len(h.trace)
+	}
+	tagAt := n
+	if k&tagged != 0 {
+		n += tagBytes
 	}
 	if len(b) < n {
 		return 0, errFrame("a message's header ends early")
@@ -102,7 +123,11 @@ func (h *header) parse(b []byte) (n int, err error) {
 	h.verb = Verb(binary.LittleEndian.Uint16(b[13:]))
 	h.epoch = binary.LittleEndian.Uint64(b[15:])
 	h.budget = time.Duration(binary.LittleEndian.Uint32(b[23:])) * time.Microsecond
-	copy(h.trace[:], b[requestHeader:n])
+	copy(h.trace[:], b[requestHeader:tagAt])
+	if t, le := b[tagAt:n], binary.LittleEndian; len(t) > 0 {
+		party := fair.Party{Role: le.Uint32(t), Address: le.Uint32(t[4:]), Conn: le.Uint32(t[8:]), Shares: le.Uint16(t[16:]), Deep: t[18] != 0}
+		h.tag = fair.Tag{Party: party, Request: le.Uint32(t[12:])}
+	}
 	return n, nil
 }
 

@@ -111,7 +111,7 @@ func (c *inbound) take(m *message) error {
 	}
 	c.count.Processed.add(m.size)
 	c.m.stats.verb(m.verb).received.Add(1)
-	q := &Request{From: c.hello.addr, Epoch: m.epoch, Trace: m.trace, Deadline: c.m.began.Add(time.Duration(deadline)), Body: m.body}
+	q := &Request{From: c.hello.addr, Epoch: m.epoch, Trace: m.trace, Tag: m.tag, Deadline: c.m.began.Add(time.Duration(deadline)), Body: m.body}
 	if !m.answer {
 		c.tasks.add(m.verb, task{handler: f, request: q})
 		return nil

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/fair"
 )
 
 // Message is a request to a peer.
@@ -35,6 +36,8 @@ type Message struct {
 	Trace [16]byte
 	// Epoch is the metadata epoch on which the request is based. 0 means the current one.
 	Epoch uint64
+	// Tag names the client's request for which a read is made. Nodes with protocol version 1 do not get it.
+	Tag fair.Tag
 }
 
 // Request is a Message on the receiving side.
@@ -42,6 +45,7 @@ type Request struct {
 	From  netip.AddrPort // the sender's internode address
 	Epoch uint64         // the sender's metadata epoch
 	Trace [16]byte
+	Tag   fair.Tag
 	// Deadline is the arrival time plus the sender's remaining timeout.
 	Deadline time.Time
 	Body     []byte // the handler may keep it

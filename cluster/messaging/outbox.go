@@ -5,6 +5,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/longlock"
 )
 
@@ -14,6 +15,7 @@ type link struct {
 	// host is the host id that the other end gave in the handshake.
 	host     [16]byte
 	compress bool // frames may be compressed, in both directions
+	tags     bool // the other end knows the tags of requests
 	// writing is held during a write, because a stateless request may overtake the lane's goroutine.
 	writing longlock.Mutex
 }
@@ -120,7 +122,9 @@ func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 		}
 		w.sent.add(o.size)
 		if o.kind == kindRequest {
-			o.budget = time.Duration(o.deadline - now)
+			if o.budget = time.Duration(o.deadline - now); !c.tags {
+				o.tag = fair.Tag{}
+			}
 			s := m.stats.verb(o.verb)
 			s.sent.Add(1)
 			s.queue.Add(now - o.queued)

@@ -70,7 +70,7 @@ func (m *Messenger) newPeer(addr netip.AddrPort) *peer {
 func (p *peer) call(msg *Message, done func(reply []byte, err error)) {
 	now := p.m.clock()
 	o := outgoing{
-		header: header{kind: kindRequest, verb: msg.Verb, size: len(msg.Body), epoch: cmp.Or(msg.Epoch, p.m.epoch()), trace: msg.Trace, answer: done != nil},
+		header: header{kind: kindRequest, verb: msg.Verb, size: len(msg.Body), epoch: cmp.Or(msg.Epoch, p.m.epoch()), trace: msg.Trace, tag: msg.Tag, answer: done != nil},
 		body:   msg.Body, to: msg.To, queued: now, deadline: now + int64(msg.Timeout),
 	}
 	if o.to == [16]byte{} && !msg.Verb.trait().open {

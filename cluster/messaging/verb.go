@@ -106,6 +106,8 @@ const (
 
 	// Inspect asks about a node's health, for nodetool checkup and vitals. cluster.Inspector handles it.
 	Inspect Verb = 100
+	// Cancel ends the reads that have a fair.ID. The body is that ID.
+	Cancel Verb = 101
 
 	// The package cluster/feed handles these verbs, which the runner of a change feed sends.
 

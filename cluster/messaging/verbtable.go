@@ -55,6 +55,7 @@ var traits = [...]trait{
 
 	ReadClock: {name: "_CLOCK", lane: Urgent},
 	Inspect:   {name: "_INSPECT", lane: Small},
+	Cancel:    {name: "_CANCEL", lane: Urgent},
 
 	// A new node uses these verbs to find and join its cluster.
 	Discover:    {name: "TCM_DISCOVER_REQ", lane: Urgent, open: true},

@@ -15,7 +15,7 @@ const module = "github.com/helenusdb/helenus"
 
 // importedAnywhere lists the helpers that every package may import.
 const importedAnywhere = "cql/tuning internal/backoff internal/dialer internal/immutable internal/invariant internal/longlock " +
-	"internal/percore internal/ram internal/sliceutil internal/wake"
+	"internal/fair internal/percore internal/ram internal/sliceutil internal/wake"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
 var allowedImports = map[string]string{
@@ -215,6 +215,7 @@ var allowedImports = map[string]string{
 	"internal/immutable":             "",
 	"internal/invariant":             "",
 	"internal/latency":               "",
+	"internal/fair":                  "cql internal/socket",
 	"internal/longlock":              "",
 	"internal/memnet":                "",
 	"internal/percore":               "",

@@ -4,15 +4,15 @@ package auth
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"strings"
-	"sync"
 	"unicode/utf8"
 
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/fair"
 )
 
 // Role holds the properties of a role that a login needs.
@@ -30,11 +30,10 @@ type Password struct {
 	Lookup  func(name string) (role Role, ok bool, err error)
 	dummy   []byte
 	compare func(hash, password []byte) error
-	slots   chan struct{} // limits the concurrent calls of compare
+	slots   *fair.Queue // limits the concurrent calls of compare
 
-	key      []byte // for the digests in verified
-	mu       sync.Mutex
-	verified map[[sha256.Size]byte]bool
+	key          []byte // for the digests in right and wrong
+	right, wrong digests
 }
 
 // slots limits how many new password hashes are computed at once. Each hash deliberately takes tens of milliseconds of processor time. The
@@ -52,8 +51,8 @@ func NewPassword(lookup func(name string) (Role, bool, error), parallel int) (*P
 		return nil, err
 	}
 	return &Password{
-		Lookup: lookup, dummy: dummy, compare: bcrypt.CompareHashAndPassword, slots: make(chan struct{}, max(parallel, 1)),
-		key: []byte(rand.Text()), verified: map[[sha256.Size]byte]bool{},
+		Lookup: lookup, dummy: dummy, compare: bcrypt.CompareHashAndPassword, slots: fair.NewQueue(parallel),
+		key: []byte(rand.Text()),
 	}, nil
 }
 
@@ -95,9 +94,10 @@ func CheckHash(hash string) error {
 }
 
 // Login checks a SASL PLAIN token, [authzid] NUL user NUL password, and returns the role's name. It ignores the
-// authorization id. An unknown role takes as much time as a wrong password. Source:
+// authorization id. An unknown role takes as much time as a wrong password. Logins wait for a processor in the name of the
+// given party. Source:
 // PasswordAuthenticator.PlainTextSaslAuthenticator.
-func (p *Password) Login(token []byte) (name string, err error) {
+func (p *Password) Login(ctx context.Context, token []byte, party fair.Party) (name string, err error) {
 	user, password, err := decode(token)
 	if err != nil {
 		return "", err
@@ -110,14 +110,22 @@ func (p *Password) Login(token []byte) (name string, err error) {
 	if !ok || len(hash) == 0 {
 		ok, hash = false, p.dummy
 	}
-	match := p.matches(hash, password)
+	match, err := p.matches(ctx, party, user, hash, password)
 	switch {
+	case err != nil:
+		return "", credentials("Unable to perform authentication: " + err.Error())
 	case !ok || !match:
 		return "", credentials("Provided username " + user + " and/or password are incorrect")
 	case !role.CanLogin:
 		return "", credentials(user + " is not permitted to log in")
 	}
 	return user, nil
+}
+
+// ClaimedRole returns the name in a token, or "" if the token is malformed.
+func ClaimedRole(token []byte) string {
+	user, _, _ := decode(token)
+	return user
 }
 
 // decode splits a token starting from its end, like Cassandra.

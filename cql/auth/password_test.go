@@ -8,6 +8,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/fair"
 )
 
 // TestLogin compares the errors for each kind of failed login with those of a live Cassandra.
@@ -43,7 +44,7 @@ func TestLogin(t *testing.T) {
 		{"\x00ann\x00sec\x00ret", "", `Credential format error: username or password is empty or contains NUL(\0) character`},
 		{"\x00down\x00x", "", "Unable to perform authentication: no answer"},
 	} {
-		user, err := p.Login([]byte(v.token))
+		user, err := p.Login(t.Context(), []byte(v.token), fair.Party{})
 		text := ""
 		if e, ok := errors.AsType[*cql.Error](err); ok {
 			text = e.Message

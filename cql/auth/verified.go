@@ -1,44 +1,62 @@
 package auth
 
 import (
+	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/internal/fair"
 )
 
 // maxVerified limits the passwords that are remembered.
 const maxVerified = 10_000
 
-// matches reports whether the password fits the given bcrypt hash. After a match it remembers a keyed digest of the password and the hash,
-// so that later logins skip the slow bcrypt check. A wrong password always goes through bcrypt. An old password stops working when it is
-// changed, because the stored hash changes too.
-func (p *Password) matches(hash []byte, password string) bool {
+// digests remembers keyed digests of logins. It is safe for concurrent use.
+type digests struct {
+	mu  sync.Mutex // guards set
+	set map[[sha256.Size]byte]bool
+}
+
+func (d *digests) has(digest [sha256.Size]byte) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.set[digest]
+}
+
+func (d *digests) add(digest [sha256.Size]byte) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.set == nil || len(d.set) >= maxVerified {
+		d.set = map[[sha256.Size]byte]bool{}
+	}
+	d.set[digest] = true
+}
+
+// matches reports whether the password fits the given bcrypt hash. It remembers the result, so that a repeated login skips the slow bcrypt
+// check. Each new guess still goes through bcrypt. A change of the password changes the stored hash, so earlier results no longer apply.
+func (p *Password) matches(ctx context.Context, party fair.Party, user string, hash []byte, password string) (bool, error) {
+	// The digest includes the name, because all unknown roles share one hash. A quick refusal would otherwise show that a role is unknown.
 	mac := hmac.New(sha256.New, p.key)
-	_, _ = mac.Write(slices.Concat(hash, []byte{0}, []byte(password))) // a hash cannot fail
+	_, _ = mac.Write(slices.Concat([]byte(user), []byte{0}, hash, []byte{0}, []byte(password))) // a hash cannot fail
 	digest := [sha256.Size]byte(mac.Sum(nil))
-	known := func() bool {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		return p.verified[digest]
+	if right := p.right.has(digest); right || p.wrong.has(digest) {
+		return right, nil
 	}
-	if known() {
-		return true
+	if err := p.slots.Enter(ctx, party, time.Millisecond); err != nil {
+		return false, err
 	}
-	p.slots <- struct{}{}
-	defer func() { <-p.slots }()
-	// Check again after the wait. A client often logs in on many connections at once, and the password may have been verified for another
-	// connection meanwhile.
-	if known() {
-		return true
+	defer p.slots.Leave()
+	// A client often logs in on many connections at once, so the password may have been checked during the wait.
+	if right := p.right.has(digest); right || p.wrong.has(digest) {
+		return right, nil
 	}
 	if p.compare(hash, []byte(password)) != nil {
-		return false
+		p.wrong.add(digest)
+		return false, nil
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.verified) >= maxVerified {
-		clear(p.verified)
-	}
-	p.verified[digest] = true
-	return true
+	p.right.add(digest)
+	return true, nil
 }

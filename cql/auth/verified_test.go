@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/fair"
 )
 
 func TestBcryptIsPaidOnceAndBounded(t *testing.T) { synctest.Test(t, bcryptIsPaidOnceAndBounded) }
@@ -35,7 +37,7 @@ func bcryptIsPaidOnceAndBounded(t *testing.T) {
 		var all sync.WaitGroup
 		for range 50 {
 			all.Go(func() {
-				if _, err := p.Login([]byte("\x00a\x00" + password)); (err == nil) != want {
+				if _, err := p.Login(t.Context(), []byte("\x00a\x00"+password), fair.Party{}); (err == nil) != want {
 					t.Errorf("%s: %v", password, err)
 				}
 			})
@@ -43,8 +45,11 @@ func bcryptIsPaidOnceAndBounded(t *testing.T) {
 		all.Wait()
 		return calls.Swap(0)
 	}
-	if right, wrong := storm("first", true), storm("wrong", false); right > 3 || wrong != 50 {
+	if right, wrong := storm("first", true), storm("wrong", false); right > 3 || wrong == 0 || wrong > 3 {
 		t.Errorf("%d hashes for the right password, %d for a wrong one", right, wrong)
+	}
+	if storm("second", false) == 0 {
+		t.Error("a new guess was not checked")
 	}
 	stored = "second"
 	storm("first", false)

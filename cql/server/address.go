@@ -27,14 +27,16 @@ func (a *address) enter(done <-chan struct{}) bool {
 	}
 }
 
-// leaveHandshake releases the connection's handshake slot, once. The connection's goroutine calls it when the client is
-// READY or the connection ends.
+// leaveHandshake ends the connection's handshake. The connection's goroutine calls it when the client is READY or the connection ends.
 func (c *Conn) leaveHandshake() {
-	if c.unadmitted {
-		c.srv.leave(c)
-	} else if c.seated {
+	c.leaveSeat()
+	c.srv.leave(c)
+}
+
+// leaveSeat lets another connection from the client's address begin its handshake.
+func (c *Conn) leaveSeat() {
+	if c.seated {
 		c.seated = false
 		<-c.group.slots
-		c.srv.leave(c)
 	}
 }

@@ -12,8 +12,6 @@ type budget struct {
 	limit   int64
 	used    percore.Gauge
 	waiting atomic.Int32
-	// This field counts the used bytes that belong to requests which are waiting in Request.AwaitRoom.
-	parked atomic.Int64
 
 	trying sync.Mutex // held during tryTake
 
@@ -72,9 +70,6 @@ func (b *budget) give(n int64) {
 		b.mu.Unlock()
 	}
 }
-
-// over reports whether the limit is reached.
-func (b *budget) over() bool { return b.used.Reaches(b.limit) }
 
 // This method blocks until the callback "ok" returns true, and then returns true. It runs the callback again whenever bytes come back to
 // the budget, and whenever the channel "poke" receives a value. That channel may be nil. If the channel "done" is closed, the method gives

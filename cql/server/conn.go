@@ -17,7 +17,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/longlock"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // stage is the stage of a connection's handshake.
@@ -43,6 +45,9 @@ type Conn struct {
 	// The field "born" is the time at which the connection was accepted, according to the coarse clock Server.now.
 	born  int64
 	group *address
+	// meter and memory are the connection's shares of the processors and of Limits.Memory. They are set before the first request.
+	meter  fair.Meter
+	memory *ram.Pool
 
 	// Other goroutines also read the following fields.
 	stage    atomic.Uint32
@@ -75,6 +80,10 @@ type Conn struct {
 	room    chan struct{}
 	async   sync.WaitGroup
 	watches watches
+	// moves numbers the requests that Request.Go has moved.
+	moves atomic.Uint32
+	// abandoned is true if a read has ended because the connection has. Replicas may still be working for it.
+	abandoned atomic.Bool
 
 	// shift describes the goroutine that currently serves the connection.
 	shift atomic.Pointer[shift]
@@ -87,6 +96,8 @@ type Conn struct {
 	r, w    int // in.b[r:w] was read but not processed yet
 	// The field "arrived" is the time of the latest read from the socket.
 	arrived time.Time
+	// servedBefore is the number of requests that were served before that read.
+	servedBefore uint64
 	// This field is the number of bytes that the previous message took up in the input buffer.
 	previous  int
 	backlog   backlog
@@ -96,6 +107,7 @@ type Conn struct {
 	out       *wire.Output // answers of this goroutine; nil if there are none
 	req       *Request
 	detached  bool // the last request was passed to another goroutine
+	atEOF     bool // the client has stopped sending
 	throw     bool // the client set THROW_ON_OVERLOAD
 	early     int  // number of messages before READY
 	faults    int  // consecutive protocol errors
@@ -117,6 +129,11 @@ type Conn struct {
 	spare  []*wire.Output // guarded by wmu
 	// This field is how many bytes of the current socket write count against Limits.Memory. It is guarded by wmu.
 	writing int64
+	// writingBudget is how many of them count against Limits.MaxBytes. It is guarded by wmu too.
+	writingBudget int64
+	// knocked is true if the last bytes on the socket were a knock, which has sent sentAhead bytes of the next answer. c.socket guards both.
+	knocked   bool
+	sentAhead int
 
 	mu          sync.Mutex // guards the fields below
 	framed      bool
@@ -126,6 +143,7 @@ type Conn struct {
 	queueBytes  int            // size of queue
 	// This field is how many bytes of the queued data count against Limits.Memory.
 	unread     int64
+	budgeted   int64         // how many count against Limits.MaxBytes
 	eventBytes int           // size of the events in queue
 	flushing   bool          // a goroutine is writing the queue
 	closed     bool          // no more data is accepted
@@ -141,6 +159,14 @@ type identity struct {
 
 // Version returns the protocol version, 0 before STARTUP.
 func (c *Conn) Version() cql.Version { return cql.Version(c.version.Load()) }
+
+// Context returns a context that ends with the connection.
+func (c *Conn) Context() context.Context { return c.ctx }
+
+// Party returns the connection's party for the given role.
+func (c *Conn) Party(role string) fair.Party {
+	return fair.NewParty(role, c.remote.Addr(), max(c.srv.firstParty+c.id, 1))
+}
 
 // RemoteAddr returns the client's address.
 func (c *Conn) RemoteAddr() netip.AddrPort { return c.remote }
@@ -185,7 +211,7 @@ func (c *Conn) sendEvent(body []byte) {
 	out := c.tailLocked()
 	h := wire.Header{Version: c.Version(), Response: true, Stream: wire.EventStream, Opcode: wire.OpEvent}
 	out.End(append(out.Begin(), body...), h, nil)
-	c.countLocked(len(body) + wire.HeaderSize)
+	c.countLocked(len(body)+wire.HeaderSize, 0)
 	c.eventBytes += len(body) + wire.HeaderSize
 	slow := c.eventBytes > c.srv.limits.MaxEventBytes
 	c.startFlushLocked()
@@ -196,7 +222,7 @@ func (c *Conn) sendEvent(body []byte) {
 	}
 }
 
-// Close closes the connection at once. Running requests continue, but their answers are dropped.
+// Close closes the connection at once. Running reads stop, and the answers of other requests are dropped.
 func (c *Conn) Close() {
 	c.cancel()
 	_ = c.net.Close()
@@ -229,14 +255,22 @@ func (c *Conn) end(linger bool) {
 	if !linger {
 		c.cancel() // nobody waits for the running requests
 	}
+	var watching sync.WaitGroup
+	if c.atEOF && c.flying.Load() > 0 {
+		watching.Go(c.closeIfGone)
+	}
 	c.async.Wait()
+	if c.abandoned.Load() {
+		c.srv.scheduler.Cancel(c.meter.Party().All())
+	}
 	c.flushLast()
 	if linger && c.ctx.Err() == nil {
 		c.linger()
 	}
 	c.Close()
-	if c.handler != nil {
+	if watching.Wait(); c.handler != nil {
 		c.handler.Closed()
+		c.srv.memory.leave(c.User(), c.remote.Addr())
 	}
 	c.release()
 }
@@ -257,6 +291,7 @@ func (c *Conn) loop() (linger bool) {
 			switch err := c.fill(); {
 			case err == nil:
 			case errors.Is(err, io.EOF):
+				c.atEOF = true
 				return true // the client may have closed only its sending direction
 			case errors.Is(err, errDraining):
 				return true

@@ -1,9 +1,7 @@
 package server
 
 import (
-	"context"
 	"log/slog"
-	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -58,7 +56,7 @@ func (c *Conn) request(e *wire.Envelope) bool {
 		return c.ctx.Err() == nil
 	}
 	own := c.shift.Load()
-	c.call(r)
+	c.callPaced(r)
 	if own.end(r); own.relieved {
 		return false
 	}
@@ -90,7 +88,13 @@ func (c *Conn) full() bool { return c.overloaded() || c.Clogged() }
 func (c *Conn) overloaded() bool {
 	l, flying := &c.srv.limits, c.flying.Load()
 	return flying >= int64(l.MaxConnRequests) || c.flyingBytes.Load() >= int64(l.MaxConnBytes) ||
-		flying >= freeRequests && c.srv.budget.over()
+		flying >= freeRequests && c.overShare()
+}
+
+// overShare reports whether the connection's requests hold their share of the server's budget.
+func (c *Conn) overShare() bool {
+	b := &c.srv.budget
+	return b.used.Reaches(b.limit - (c.flying.Load()*requestCost+c.flyingBytes.Load())/connFactor)
 }
 
 // Clogged reports whether the client has so many unread answers that no more should be created.
@@ -101,7 +105,7 @@ func (c *Conn) Clogged() bool { return c.queued.Load() >= int64(c.srv.limits.Max
 // CQLMessageHandler.processRequest.
 func (c *Conn) admit(r *Request) bool {
 	l, b := &c.srv.limits, &c.srv.budget
-	over := b.over()
+	over := c.overShare()
 	if c.throw && !c.Clogged() {
 		r.Error(c.overloadError())
 		r.out = nil
@@ -118,33 +122,6 @@ func (c *Conn) admit(r *Request) bool {
 		r.AddWarning(backpressureText(int64(l.MaxConnBytes), b.limit))
 	}
 	return ok
-}
-
-// HasRoom reports whether the server has memory for a large answer to the detached request r. It counts the running requests and unread
-// answers of all connections. It leaves out the requests that are waiting in AwaitRoom, because they would otherwise wait for each other.
-func (r *Request) HasRoom() bool {
-	b := &r.conn.srv.budget
-	return b.used.Load()-b.parked.Load()-r.cost() < b.limit
-}
-
-// AwaitRoom waits until HasRoom is true, and returns an Overloaded error at the deadline. If the client has set THROW_ON_OVERLOAD, it
-// returns that error at once instead of waiting.
-func (r *Request) AwaitRoom(deadline time.Time) error {
-	c, b := r.conn, &r.conn.srv.budget
-	switch {
-	case r.HasRoom():
-		return nil
-	case c.PrefersRefusal():
-		return c.overloadError()
-	}
-	ctx, cancel := context.WithDeadline(c.ctx, deadline)
-	defer cancel()
-	b.parked.Add(r.cost())
-	defer b.parked.Add(-r.cost())
-	if !b.wait(func() bool { return b.used.Load()-b.parked.Load() < b.limit }, nil, ctx.Done()) {
-		return c.overloadError()
-	}
-	return nil
 }
 
 func (c *Conn) overloadError() *cql.Error {

@@ -1,8 +1,11 @@
 package server
 
 import (
+	"time"
+
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // handshake handles a message before READY. Source: ServerConnection.validateNewMessage, StartupMessage.execute,
@@ -86,6 +89,8 @@ func (c *Conn) login(e *wire.Envelope) bool {
 	if err != nil {
 		c.authFails++
 		c.srv.history.failedLogins.Add(1)
+		c.leaveSeat()
+		_ = backoff.Sleep(c.ctx, failedLoginTime-time.Since(c.arrived)) // the answer to a closed connection is dropped
 		c.refuse(e, err)
 		return c.authFails < maxAuthFailures
 	}
@@ -99,6 +104,8 @@ func (c *Conn) login(e *wire.Envelope) bool {
 // ready creates the connection's handler.
 func (c *Conn) ready() {
 	c.dec.Limited = false
+	c.meter.Open(c.srv.scheduler, c.Party(c.User()))
+	c.memory = c.srv.memory.join(c.srv.limits.Memory, c.User(), c.remote.Addr())
 	c.handler = c.srv.handler.NewConn(c)
 	c.stage.Store(uint32(stageReady))
 	c.leaveHandshake()

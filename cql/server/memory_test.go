@@ -188,7 +188,7 @@ func (h *inTurn) Serve(r *Request) {
 		defer h.mu.Unlock()
 		for c := r.conn; c.Clogged(); h.mu.Lock() {
 			h.mu.Unlock()
-			c.AwaitReader()
+			c.awaitReader()
 		}
 		r.Reply(wire.OpResult, append(wire.AppendVoid(r.Begin()), make([]byte, inTurnSize)...))
 	})

@@ -37,6 +37,7 @@ func (c *Conn) fill() error {
 				c.readBacklog()
 			}
 			c.crowded = c.mayShare(n)
+			c.arrive(n)
 			return nil
 		}
 		if !errors.Is(err, os.ErrDeadlineExceeded) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/ram"
 )
 
@@ -171,7 +172,7 @@ func (r *Request) Account() ram.Account {
 		if r.ledger == nil {
 			r.ledger = new(ram.Ledger)
 		}
-		r.account = r.ledger.Open(r.conn.srv.limits.Memory)
+		r.account = r.ledger.Open(r.conn.memory)
 	}
 	return r.account
 }
@@ -202,7 +203,12 @@ func (r *Request) Flush() {
 // Error answers with the *cql.Error that err wraps, or else with a server error, which is logged.
 func (r *Request) Error(err error) {
 	e, ok := wire.AsError(err)
-	if gone := r.conn.ctx.Err(); !ok && (gone == nil || !errors.Is(err, gone)) { // do not log an error that the client's disconnection caused
+	gone := r.conn.ctx.Err()
+	if gone != nil && r.watched != nil && r.watched.watch.Reads {
+		r.conn.abandoned.Store(true)
+	}
+	// An error is not logged if the client's disconnection or an earlier answer has caused it.
+	if !ok && (gone == nil || !errors.Is(err, gone)) && !errors.Is(err, errLate) {
 		r.conn.srv.log.Error("request failed", slog.String("client", r.conn.remote.String()), slog.String("opcode", r.Opcode.String()),
 			slog.String("error", err.Error()))
 	}
@@ -256,15 +262,42 @@ func (r *Request) Go(w Watch, f func()) {
 	r.Detach()
 	r.moved = true
 	r.watched = &watched{Context: r.conn.ctx, srv: r.conn.srv, request: r, watch: w}
+	m := &r.conn.meter
+	r.watched.task.Open(r.conn.srv.scheduler, fair.Tag{Party: m.Party(), Request: max(r.conn.moves.Add(1), 1)})
+	m.Charge(movedWork + byteWork*time.Duration(len(r.Body)))
 	r.conn.srv.workers.Go(func() { r.run(f) })
 }
 
 func (r *Request) run(f func()) {
 	defer r.ran()
-	r.conn.AwaitReader()
 	r.watched.seen.Store(r.conn.srv.now())
 	r.conn.watches.add(r.watched)
+	if r.AwaitReader(); r.watched.begun.Swap(true) {
+		r.Error(fair.ErrCancelled)
+		return
+	}
 	f()
+}
+
+// Task returns the task that paces a request which Go has moved.
+func (r *Request) Task() *fair.Task { return &r.watched.task }
+
+// AwaitReader holds up a request that Go has moved, while its client has many unread answers.
+func (r *Request) AwaitReader() {
+	if w := r.watched; w != nil && r.conn.Clogged() {
+		w.clogged.Store(true)
+		defer w.clogged.Store(false)
+		r.conn.awaitReader()
+	}
+}
+
+// SetLimit replaces the Watch.Limit of a request that Go has moved.
+func (r *Request) SetLimit(limit time.Duration) {
+	if r.watched != nil {
+		r.conn.watches.mu.Lock()
+		defer r.conn.watches.mu.Unlock()
+		r.watched.watch.Limit = limit
+	}
 }
 
 // ran completes a request that was moved with Go.

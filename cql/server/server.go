@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
@@ -20,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/socket"
 	"github.com/helenusdb/helenus/internal/workers"
 )
@@ -44,6 +46,8 @@ type Options struct {
 	FlushLog func() error
 	// Refusal, unless nil, is called for each message. If it returns an error, the client gets that error, and the handler is not called.
 	Refusal func() error
+	// Scheduler shares the node between its clients. Nil means a scheduler of the server's own.
+	Scheduler *fair.Scheduler
 	// Logger receives messages about connections; nil discards them.
 	Logger *slog.Logger
 }
@@ -67,6 +71,11 @@ type Server struct {
 	// draft lets one connection at a time exceed the budget for large messages.
 	draft   draft
 	workers workers.Pool // runs requests outside of their connections' goroutines
+
+	scheduler *fair.Scheduler
+	memory    memoryParts
+	// firstParty is added to the ids of connections, so that those of different nodes are unlikely to meet on a replica.
+	firstParty uint32
 
 	lastID    atomic.Uint32
 	coarse    atomic.Int64              // nanoseconds since the start, plus 1; advanced by the janitor
@@ -104,6 +113,9 @@ func New(o Options) *Server {
 	}
 	s.onlyV5, s.history = cmp.Or(o.OnlyV5, new(atomic.Bool)), cmp.Or(o.History, new(History))
 	s.log = cmp.Or(s.log, slog.New(slog.DiscardHandler))
+	if s.scheduler, s.firstParty = o.Scheduler, rand.Uint32(); s.scheduler == nil {
+		s.scheduler = fair.New(fair.Options{})
+	}
 	if s.refusal == nil {
 		s.refusal = func() error { return nil }
 	}
@@ -165,7 +177,7 @@ func (s *Server) start(nc net.Conn) {
 		c.dec.Oldest = cql.V5
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.born = s.now()
+	c.born, c.memory = s.now(), s.limits.Memory
 	var oldest *Conn
 	s.mu.Lock()
 	group := s.addresses[c.remote.Addr()]

@@ -124,7 +124,7 @@ func (h *helpers) serve(b *workers.Backlog[wire.Envelope]) {
 		r.detached, r.relieved, own.passedOn = true, own, false
 		c.served.Add(1)
 		c.countRunning(r, h.in)
-		c.call(r)
+		c.callPaced(r)
 		own.end(r)
 	}
 }

@@ -3,14 +3,13 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/fair"
 )
 
 // Watch sets the timeout of a request that Request.Go runs on another goroutine. The field Limit is the length of the timeout, and the
@@ -21,9 +20,11 @@ type Watch struct {
 	Late  func() error
 	// Text describes the request to operators. It must not contain secrets.
 	Text string
+	// Reads is true if the request changes nothing, so that it can be cancelled at any point.
+	Reads bool
 }
 
-// errLate ends the context of a request that was answered because of its timeout.
+// errLate ends the context of a request that was answered because of its timeout, or that was cancelled.
 var errLate = errors.New("the request timed out")
 
 // This type represents a request whose timeout the janitor checks. A value of this type is never reused, because the request's goroutine
@@ -35,6 +36,11 @@ type watched struct {
 	watch           Watch
 	seen            atomic.Int64 // last sign of progress, in the server's coarse time
 	end             atomic.Int32 // unanswered, answered or late
+	task            fair.Task
+	// begun is set by the request's goroutine before it does any work, or by Server.Cancel. Whoever sets it first decides.
+	begun atomic.Bool
+	// clogged is true while the request waits for its client to read earlier answers.
+	clogged atomic.Bool
 	// The fields "next" and "prev" link the list of a connection's watched requests. The mutex in Conn.watches guards both fields.
 	next, prev *watched
 }
@@ -59,6 +65,9 @@ func (w *watched) Err() error {
 	}
 	return w.Context.Err()
 }
+
+// waiting reports whether the request is held up on purpose.
+func (w *watched) waiting() bool { return w.clogged.Load() || w.task.Waiting() }
 
 // watches is the list of watched requests of a connection.
 type watches struct {
@@ -93,39 +102,24 @@ func (s *watches) check(now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for w := s.first; w != nil; w = w.next {
-		if now-w.seen.Load() > int64(w.watch.Limit) && w.end.CompareAndSwap(unanswered, late) {
-			w.request.answerLate(w.watch.Late())
+		if w.waiting() {
+			w.seen.Store(now)
+		} else if now-w.seen.Load() > int64(w.watch.Limit) && w.end.CompareAndSwap(unanswered, late) {
+			r := w.request
+			w.srv.log.Error("a request was not answered in time", slog.String("client", r.conn.remote.String()), slog.String("opcode", r.Opcode.String()))
+			r.answerInstead(w.watch.Late())
 		}
 	}
 }
 
-// answerLate sends err for a request that has timed out, in place of the goroutine that is still running it. If that goroutine answers
+// answerInstead sends err for a request, in place of the goroutine that is still running it. If that goroutine answers
 // later, its answer is dropped. The connection no longer waits for the goroutine.
-func (r *Request) answerLate(err error) {
+func (r *Request) answerInstead(err error) {
 	c := r.conn
-	c.srv.log.Error("a request was not answered in time", slog.String("client", c.remote.String()), slog.String("opcode", r.Opcode.String()))
 	e, _ := wire.AsError(err)
 	out := c.newOutput()
 	out.End(wire.AppendError(out.Begin(), r.Version, e), wire.Header{Version: r.Version, Response: true, Stream: r.Stream, Opcode: wire.OpError}, nil)
 	c.enqueue(out)
 	c.srv.lost.Add(1)
 	c.left()
-}
-
-// Running describes a request that Request.Go has moved to another goroutine, and that is still running there.
-type Running struct {
-	Task    string
-	Arrived time.Time
-}
-
-// Running lists the requests that Request.Go has moved to other goroutines, and that are still running. It shortens long texts.
-func (s *Server) Running() (out []Running) {
-	for _, c := range s.all() {
-		c.watches.mu.Lock()
-		for w := c.watches.first; w != nil; w = w.next {
-			out = append(out, Running{strings.TrimSpace(fmt.Sprintf("%v %.1000s", w.request.Opcode, w.watch.Text)), w.request.Arrived})
-		}
-		c.watches.mu.Unlock()
-	}
-	return out
 }

@@ -53,12 +53,10 @@ func (c *Conn) enqueue(out *wire.Output) {
 		return
 	}
 	if single != nil {
-		c.countLocked(len(single))
+		c.countLocked(len(single), 0)
 		c.tailLocked().Add(single)
 	} else {
-		c.countLocked(out.Len())
-		c.srv.limits.Memory.Add(unread(out))
-		c.unread += unread(out)
+		c.countLocked(out.Len(), unread(out))
 		c.queue = append(c.queue, out)
 		c.open = false
 	}
@@ -78,10 +76,17 @@ func unread(out *wire.Output) int64 {
 	return int64(out.Cap())
 }
 
-// countLocked adds n bytes to the size of the queued answers. The bytes count against the same budget as running requests.
-func (c *Conn) countLocked(n int) {
+// countLocked adds n bytes to the size of the queued answers. They are charged to the memory pool as "pooled" bytes. If that is 0,
+// they count against the same budget as running requests.
+func (c *Conn) countLocked(n int, pooled int64) {
 	c.queueBytes += n
 	c.queued.Add(int64(n))
+	if pooled > 0 && c.memory != nil {
+		c.unread += pooled
+		c.memory.Add(pooled)
+		return
+	}
+	c.budgeted += int64(n)
 	c.srv.budget.take(int64(n))
 }
 
@@ -91,7 +96,6 @@ func (c *Conn) written(n int) {
 		return
 	}
 	c.queued.Add(-int64(n))
-	c.srv.budget.give(int64(n))
 	c.poke()
 	if c.gated.Load() && !c.Clogged() {
 		c.mu.Lock()
@@ -103,9 +107,9 @@ func (c *Conn) written(n int) {
 	}
 }
 
-// AwaitReader waits until the client has read enough of its answers, or has disconnected. Without this wait, answers could pile up,
+// awaitReader waits until the client has read enough of its answers, or has disconnected. Without this wait, answers could pile up,
 // because thousands of requests may have been received before the first is answered.
-func (c *Conn) AwaitReader() {
+func (c *Conn) awaitReader() {
 	for c.Clogged() {
 		c.mu.Lock()
 		if !c.gated.Load() {
@@ -166,6 +170,7 @@ func (c *Conn) takeQueue(last bool) (queue []*wire.Output, n int) {
 	c.queue, c.spare = c.spare[:0], queue
 	c.open, c.eventBytes, c.queueBytes = false, 0, 0
 	c.writing, c.unread = c.unread, 0
+	c.writingBudget, c.budgeted = c.budgeted, 0
 	return queue, n
 }
 
@@ -205,13 +210,13 @@ func (c *Conn) write(queue []*wire.Output, last *wire.Output) bool {
 	if last != nil {
 		queue = append(queue, last)
 		last.Bytes() // completes the segment
-		c.srv.limits.Memory.Add(unread(last))
+		c.memory.Add(unread(last))
 		c.writing += unread(last)
 	}
 	ok := c.ctx.Err() == nil && c.srv.flushLog() == nil
 	if ok {
 		if c.socket.Lock(); len(queue) == 1 {
-			ok = c.writeBytes(queue[0].Bytes())
+			ok = c.writeBytes(c.unsent(queue[0].Bytes()))
 		} else {
 			ok = c.writeAll(queue)
 		}
@@ -221,8 +226,11 @@ func (c *Conn) write(queue []*wire.Output, last *wire.Output) bool {
 		putOutput(out)
 		queue[i] = nil
 	}
-	c.srv.limits.Memory.Add(-c.writing)
-	if c.writing = 0; !ok {
+	c.memory.Add(-c.writing)
+	if c.writingBudget > 0 {
+		c.srv.budget.give(c.writingBudget)
+	}
+	if c.writing, c.writingBudget = 0, 0; !ok {
 		c.Close()
 	}
 	return ok
@@ -233,7 +241,7 @@ func (c *Conn) writeAll(queue []*wire.Output) bool {
 	c.iov = c.iov[:0]
 	size := 0
 	for _, out := range queue {
-		b := out.Bytes()
+		b := c.unsent(out.Bytes())
 		if size+len(b) > writeStep && size > 0 {
 			if !c.writeVector() {
 				return false

@@ -57,9 +57,10 @@ var (
 	indexes = flag.Bool("index", false, "measure indexes and vector searches")
 	python  = flag.String("python", "", "with -index: a Python that has the packages of index.sh; without it there are no embeddings and no faiss")
 	encrypt = flag.Bool("encrypt", false, "encrypt the files of Helenus at rest; -before with the same program then shows what that costs")
-	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans, -far or -ring; with -index or -dense it replaces Cassandra")
+	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans, -far, -neighbours or -ring; with -index or -dense it replaces Cassandra")
 
-	feedRate = flag.Int("feed", 0, "measure a change feed on three nodes, with so many writes a second")
+	neighbours = flag.Int("neighbours", 0, "measure a light client beside floods, on 1 or 3 nodes")
+	feedRate   = flag.Int("feed", 0, "measure a change feed on three nodes, with so many writes a second")
 	// With little memory for memtables, both servers flush and compact during the measurement; the size of their data
 	// is compared afterwards.
 	memtable = flag.Int("memtable", 0, "memory for memtables in MiB, for both servers; 0 means their defaults")
@@ -99,7 +100,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*scans || *shaped || *indexes || *cores || *serial || *sizes != "" || *dense > 0 || *feedRate+*burst+*grow+*far+*bank > 0) {
+	if *report != "" && (*scans || *shaped || *indexes || *cores || *serial || *sizes != "" || *dense > 0 || *neighbours+*feedRate+*burst+*grow+*far+*bank > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -130,6 +131,8 @@ func run(bin string) error {
 		return runGrow(bin)
 	}
 	switch {
+	case *neighbours > 0:
+		return runNeighbours(bin, dir, *neighbours)
 	case *far > 0:
 		return runFar(bin, dir)
 	case *bank > 0:

@@ -151,7 +151,7 @@ func (a Account) takeLocked(n int) error {
 	case sum > a.l.pool.limit:
 		a.l.refusal = a.l.pool.tooLarge()
 		return a.l.refusal
-	case a.l.pool.take(more):
+	case a.l.pool.take(more, a.l.held):
 		a.l.held += more
 	default:
 		a.l.wanted, a.l.refusal = max(a.l.wanted, sum), cmp.Or[error](a.l.refusal, a.l.pool.busy())
@@ -221,7 +221,7 @@ func (a Account) Await(ctx context.Context, least, usual int, deadline time.Time
 		likely = min(4*refused, p.limit/2)
 	}
 	want := min(max(modest, likely), p.limit)
-	if a.clearAndUnlock(); !p.take(want) {
+	if a.clearAndUnlock(); !p.take(want, 0) {
 		if want = p.await(ctx, modest, want, deadline); want == 0 {
 			return p.busy()
 		}

@@ -21,6 +21,15 @@ import (
 
 // Pool is the memory that requests share. It is safe for concurrent use. A nil Pool has no limit.
 type Pool struct {
+	*whole
+	// parent is nil unless the pool is a Part. "held" counts the bytes that were taken through a part.
+	parent *Pool
+	factor int64
+	held   atomic.Int64
+}
+
+// whole is the state that a pool shares with its parts.
+type whole struct {
 	limit   int64
 	used    atomic.Int64
 	waiting atomic.Int32
@@ -38,12 +47,47 @@ type Pool struct {
 const stallTime = time.Second
 
 type waiter struct {
+	pool    *Pool
 	bytes   int64
 	granted chan struct{}
 }
 
 // NewPool returns a pool of limit bytes.
-func NewPool(limit int64) *Pool { return &Pool{limit: limit} }
+func NewPool(limit int64) *Pool { return &Pool{whole: &whole{limit: limit}} }
+
+// Part returns a view of the pool for one client, or for a group of clients. The requests of a part together get at most "factor" times the
+// memory that they leave free. So a busy client can use most of the pool, but always leaves some for the next one. A single request is
+// limited only by the whole pool.
+func (p *Pool) Part(factor int64) *Pool {
+	if p == nil {
+		return nil
+	}
+	return &Pool{whole: p.whole, parent: p, factor: factor}
+}
+
+// modestBytes is how much a part may hold even if the other parts of its parent have used up the parent's share.
+const modestBytes = 512 << 10
+
+// allows reports whether a request that already has "own" bytes may take n more, if that leaves the given number of bytes free.
+func (p *Pool) allows(n, own, free int64) bool {
+	if p.held.Load()+n <= modestBytes {
+		for p.parent != nil && p.parent.parent != nil {
+			p = p.parent // only the outermost part counts
+		}
+	}
+	for ; p.parent != nil; p = p.parent {
+		if held := p.held.Load(); held > own && held+n > p.factor*free {
+			return false
+		}
+	}
+	return free >= 0
+}
+
+func (p *Pool) countHeld(n int64) {
+	for ; p.parent != nil; p = p.parent {
+		p.held.Add(n)
+	}
+}
 
 // PacedBy makes the pool call f before a request allocates paceStep bytes or more, at once or bit by bit. The pool counts what requests hold,
 // but not the garbage that they leave, so f may wait until that garbage is freed. Call PacedBy before the pool is used. It returns the pool.
@@ -63,18 +107,21 @@ func (p *Pool) Add(n int64) {
 	if p == nil || n == 0 {
 		return
 	}
+	p.countHeld(n)
 	if p.used.Add(n); n < 0 && p.waiting.Load() > 0 {
 		p.serve()
 	}
 }
 
-func (p *Pool) take(n int64) bool {
+// take takes n bytes for a request that already has "own" bytes.
+func (p *Pool) take(n, own int64) bool {
 	for {
 		used := p.used.Load()
-		if used+n > p.limit {
+		if !p.allows(n, own, p.limit-used-n) {
 			return false
 		}
 		if p.used.CompareAndSwap(used, used+n) {
+			p.countHeld(n)
 			return true
 		}
 	}
@@ -86,7 +133,7 @@ func (p *Pool) serve() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.queue = slices.DeleteFunc(p.queue, func(w *waiter) bool {
-		ok := p.take(w.bytes)
+		ok := w.bytes == 0 || w.pool.take(w.bytes, 0)
 		if ok {
 			p.grants++
 			close(w.granted)
@@ -102,7 +149,7 @@ func (p *Pool) serve() {
 func (p *Pool) await(ctx context.Context, least, ample int64, deadline time.Time) int64 {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	w := &waiter{ample, make(chan struct{})}
+	w := &waiter{p, ample, make(chan struct{})}
 	p.waiting.Add(1)
 	defer p.waiting.Add(-1)
 	p.mu.Lock()

@@ -81,7 +81,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	c.in.mu.Lock()
 	defer c.in.mu.Unlock()
 	if c.in.waited = time.Since(c.rested) > turn; c.in.waited {
-		yield()
+		Yield()
 	}
 	c.in.b = b
 	n, err := c.result(&c.in, "read", c.raw.Read(c.in.try))

@@ -2,7 +2,13 @@
 
 package socket
 
-import "net"
+import (
+	"net"
+	"runtime"
+)
 
 // Quick returns c on this system.
 func Quick(c net.Conn) net.Conn { return c }
+
+// Yield lets other goroutines run.
+func Yield() { runtime.Gosched() }

@@ -15,9 +15,9 @@ import (
 // ready, so without this limit it would delay other clients. Go polls the other sockets only when a processor is idle, or after 10 ms.
 const turn = 500 * time.Microsecond
 
-// yield gives other goroutines a chance to run if their sockets have become ready. runtime.Gosched alone is not enough, because it does
+// Yield gives other goroutines a chance to run if their sockets have become ready. runtime.Gosched alone is not enough, because it does
 // not poll the sockets.
-func yield() {
+func Yield() {
 	awaitPoll()
 	runtime.Gosched()
 }

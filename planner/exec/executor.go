@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -35,6 +36,8 @@ type Options struct {
 	FixedNow bool
 	// ReadLimits holds the limits on the size of a result. It is nil if there are no limits.
 	ReadLimits *ReadLimits
+	// Task paces a SELECT beside the work of other clients. It may be nil.
+	Task *fair.Task
 	// Cores lets a range scan use idle processors. It is nil if the scan must stay on the calling goroutine.
 	Cores Cores
 	// Mirror sends the write to the old cluster of a live migration too. It is set only if the write goes to tables that are being

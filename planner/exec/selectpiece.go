@@ -50,9 +50,9 @@ var piecePool = sync.Pool{New: func() any { return new(piece) }}
 // errGivenUp stops the read of a piece that is no longer needed or has grown too large. Clients never see this error.
 var errGivenUp = errors.New("the piece of the scan was given up")
 
-func (c *splitScan) newPiece(rd request.Read) *piece {
+func (c *splitScan) newPiece(ctx context.Context, rd request.Read) *piece {
 	p, s := piecePool.Get().(*piece), selectPool.Get().(*selecting)
-	p.Context, p.s, p.env = c.opts.Cores.Shared(), s, *c.env
+	p.Context, p.s, p.env = ctx, s, *c.env
 	// A Guard is not safe for concurrent use, and the statement has already passed the guardrails.
 	p.env.Guard = nil
 	account := c.env.Memory.Account().Beside()
@@ -61,7 +61,7 @@ func (c *splitScan) newPiece(rd request.Read) *piece {
 	s.plan, s.table, s.env, s.opts, s.sink = c.plan, c.table, &p.env, &p.opts, p
 	s.limit, s.pageSize, s.partitionLimit = c.limit, c.pageSize, c.partitionLimit
 	s.read = rd
-	s.read.Scratch, s.read.Tally, s.read.Memory = &s.iterators, &p.tally, account
+	s.read.Scratch, s.read.Tally, s.read.Memory, s.read.Task = &s.iterators, &p.tally, account, nil
 	p.ended, p.tally.Measured = make(chan struct{}), c.split.Measured
 	return p
 }

@@ -24,8 +24,6 @@ type Cores interface {
 	// back.
 	Borrow(most int) int
 	Return()
-	// Shared returns a form of the request's context that other goroutines may use.
-	Shared() context.Context
 }
 
 const (
@@ -155,7 +153,7 @@ func (c *splitScan) round(ctx context.Context, width uint64) ([]byte, error) {
 		return c.readOwn(ctx, width*uint64(len(pieces)))
 	}
 	for i := range pieces {
-		pieces[i] = c.newPiece(c.part(i, width))
+		pieces[i] = c.newPiece(ctx, c.part(i, width))
 	}
 	stop := c.lend(pieces[1:], cores)
 	defer pieces[0].release()

@@ -24,7 +24,7 @@ func (k *call) serveBatch() {
 		return
 	}
 	k.options(p)
-	k.h.scans.noteShort(k.r.Arrived)
+	k.h.o.Scheduler.NoteShort(k.r.Arrived)
 	k.h.counters.regular.Add(1)
 	k.out.st, k.out.skip = conditionalBatch, false
 	answer := func() error {
@@ -37,7 +37,11 @@ func (k *call) serveBatch() {
 				k.allowCalls(k.r.Context())
 			}
 		}
-		return k.result(k.write(k.r.Context(), nil))
+		ctx := k.r.Context()
+		if !k.deadline.IsZero() {
+			ctx = cql.WithDeadline(ctx, k.deadline, k.h.late(k.running, p.Consistency).Late())
+		}
+		return k.result(k.write(ctx, nil))
 	}
 	if waits {
 		k.move(k.h.late(conditionalBatch.plan, p.Consistency), func() { k.finish(answer()) })

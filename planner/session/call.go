@@ -41,7 +41,7 @@ type call struct {
 	queried  string // the text of a QUERY or PREPARE
 	recent   recent
 	out      sink
-	turn     *turn // set while a long read shares the processors with other long reads
+	brief    brief
 	trace    Trace
 	guard    guardrail.Guard
 	traced   bool
@@ -63,14 +63,14 @@ type call struct {
 }
 
 func newCall(h *Handler) *call {
-	k := &call{h: h}
+	k := &call{h: h, brief: brief{Context: context.Background()}}
 	k.env = h.node
 	k.env.Memory, k.env.Overdue = &k.tab, k.overdue
 	return k
 }
 
 func (k *call) begin(c *conn, r *server.Request) {
-	k.c, k.r, k.trace, k.turn, k.moved = c, r, nil, nil, false
+	k.c, k.r, k.trace, k.moved = c, r, nil, false
 	k.discreet, k.deadline, k.env.Unmask = false, time.Time{}, false
 	k.beginGuard()
 	k.traced = r.Tracing() || k.h.sampled()
@@ -103,7 +103,7 @@ const maxKept = 256 << 10
 
 // drop releases everything that k holds for its request, so that an idle call does not keep a connection's memory.
 func (k *call) drop() {
-	k.c, k.r, k.trace, k.turn = nil, nil, nil, nil
+	k.c, k.r, k.trace, k.opts.Task = nil, nil, nil, nil
 	k.query.Text, k.execute.ID, k.execute.ResultMetadataID = nil, nil, nil
 	for _, p := range []*wire.QueryParams{&k.query.QueryParams, &k.execute.QueryParams} {
 		clear(p.Values)
@@ -149,13 +149,13 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 		}
 	}
 	switch {
-	case k.h.heavy(st):
-		k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerInTurn(st, prepared, p)) })
+	case k.h.heavy(st) || st.large.has(k.c):
+		k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerLarge(st, prepared, p)) })
 	case k.h.waits(st) || k.h.cold(st):
 		k.move(k.watch(st, p.Consistency), func() {
 			err := k.answerSmall(st, prepared, p)
 			if errors.Is(err, errTooLong) {
-				err = k.answerInTurn(st, prepared, p)
+				err = k.answerLarge(st, prepared, p)
 			}
 			k.finish(err)
 		})
@@ -165,75 +165,11 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 		}
 		err := k.answerSmall(st, prepared, p)
 		if errors.Is(err, errTooLong) {
-			k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerInTurn(st, prepared, p)) })
+			k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerLarge(st, prepared, p)) })
 			return
 		}
 		k.finish(err)
 	}
-}
-
-// answerSmall executes st on the assumption that its answer is small. If the answer turns out to be large, it returns errTooLong and
-// leaves k unchanged.
-func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) error {
-	k.out.small = true
-	k.h.scans.noteShort(k.r.Arrived)
-	mark := k.tab.Mark()
-	err := k.answer(k.r.Context(), st, prepared, p)
-	if errors.Is(err, errTooLong) {
-		k.tab.Rewind(mark)
-		k.out.reset(k)
-		k.env.Guard.Rewind(0)
-	}
-	return err
-}
-
-// answerInTurn executes st independently of the connection's other requests. A read first waits for one of the slots that limit concurrent
-// long reads, and for memory for a large answer. If no memory becomes free, the read fails and its client can retry later.
-//
-// Two kinds of reads take no slot: reads that involve other nodes, and lookups by key on a slow disk. Such reads would occupy the slot
-// while they are only waiting.
-func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) error {
-	switch st.plan.Body.(type) {
-	case *planner.SelectPlan, *planner.DescribePlan:
-	default:
-		k.h.scans.noteShort(k.r.Arrived)
-		return k.answer(k.r.Context(), st, prepared, p)
-	}
-	giveUp := k.r.Arrived.Add(k.patience())
-	if !k.c.c.PrefersRefusal() {
-		k.r.Account().Queue(k.r.Context(), int(st.memory.Load()), giveUp)
-	}
-	turnless := k.h.waits(st) || st.seeks() && k.h.cold(st)
-	if k.trace == nil && k.h.scans.last != nil && k.deadline.IsZero() {
-		k.opts.Cores = &loan{s: k.h.scans, r: k.r, turnless: turnless}
-	}
-	if turnless {
-		if err := k.r.AwaitRoom(giveUp); err != nil {
-			return err
-		}
-		return k.answer(k.r.Context(), st, prepared, p)
-	}
-	if k.h.scans.crowded() && k.c.c.PrefersRefusal() {
-		return server.ErrBacklog
-	}
-	var cold func() bool
-	if st.seeks() {
-		cold = k.h.o.Cold
-	}
-	t, err := k.h.scans.enter(k.r.Context(), k.turnPatience(st), cold)
-	defer t.leave()
-	for err == nil && (k.c.c.Clogged() || !k.r.HasRoom()) { // other requests may have had their turn in the meantime
-		t.leave()
-		k.c.c.AwaitReader()
-		if err = k.r.AwaitRoom(giveUp); err == nil {
-			err = t.take()
-		}
-	}
-	if err != nil {
-		return err
-	}
-	k.turn = t
-	return k.answer(t, st, prepared, p)
 }
 
 // literals copies a statement's literals for the execution.

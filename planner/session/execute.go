@@ -12,16 +12,8 @@ import (
 	"github.com/helenusdb/helenus/planner/exec"
 )
 
-// smallRows and smallBytes are the limits of a small answer. A read with a larger answer counts as heavy, and must first get one of the
-// slots that limit concurrent long reads. The row limit takes effect late: a statement that has exceeded it counts as heavy from its next
-// execution on. The byte limit takes effect at once, during the execution that exceeds it.
-const (
-	smallRows  = 500
-	smallBytes = 1 << 20
-)
-
 // heavy reports whether st may run so long that it would delay later requests on its connection. The heavy statements are scans,
-// conditional writes, transactions, schema changes, calls of user functions, and reads that have returned many rows before.
+// conditional writes, transactions, schema changes, and calls of user functions.
 func (h *Handler) heavy(st *statement) bool {
 	if st.plan.CallsUsers || st.plan.Timeout != nil {
 		return true
@@ -29,7 +21,7 @@ func (h *Handler) heavy(st *statement) bool {
 	switch body := st.plan.Body.(type) {
 	case *planner.SelectPlan:
 		w := body.Where
-		return w.KeyRange || w.KeyIN() || w.Index != nil || len(body.Aggregates) > 0 || st.heavy.Load()
+		return w.KeyRange || w.KeyIN() || w.Index != nil || len(body.Aggregates) > 0
 	case *planner.ModificationPlan:
 		return body.Serial()
 	case *planner.UsePlan:
@@ -67,8 +59,7 @@ func (s *statement) readsData() bool {
 // cold reports whether st is likely to wait for the disk.
 func (h *Handler) cold(st *statement) bool { return h.o.Cold != nil && st.readsData() && h.o.Cold() }
 
-// seeks reports whether s is a read that looks up keys instead of scanning, and calls no user function. On a slow disk such a read spends
-// most of its time waiting.
+// seeks reports whether s is a read that looks up keys instead of scanning, and calls no user function.
 func (s *statement) seeks() bool {
 	p, reads := s.plan.Body.(*planner.SelectPlan)
 	return reads && p.Where != nil && !p.Where.Scans() && !s.plan.CallsUsers
@@ -100,6 +91,10 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 	if err := k.allowed(ctx, st.plan); err != nil {
 		return err
 	}
+	if _, selects := st.plan.Body.(*planner.SelectPlan); selects && !k.moved && k.trace == nil {
+		k.brief.steps.Store(0)
+		ctx = &k.brief
+	}
 	if !k.deadline.IsZero() {
 		ctx = cql.WithDeadline(ctx, k.deadline, k.h.late(st.plan, p.Consistency).Late())
 	}
@@ -110,9 +105,7 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 	case *planner.SelectPlan:
 		res, err := exec.Select(ctx, k.h.readerOf(st.plan), st.plan, &k.env, &k.opts, &k.out)
 		tooLong := errors.Is(err, errTooLong)
-		if tooLong || k.out.rows.Count() > smallRows {
-			st.heavy.Store(true)
-		}
+		st.large.put(k.c, tooLong || k.out.rows.Count() > smallRows || !k.out.small && (k.out.rows.Size() > smallBytes || !k.opts.Task.Light()))
 		if tooLong {
 			return err
 		}

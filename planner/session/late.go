@@ -17,7 +17,7 @@ func (k *call) watch(st *statement, cl cql.Consistency) server.Watch {
 	if !k.deadline.IsZero() {
 		w.Limit = lateAfter(k.deadline.Sub(k.r.Arrived))
 	}
-	w.Text = cmp.Or(k.queried, st.text)
+	w.Text, w.Reads = cmp.Or(k.queried, st.text), st.onlyReads()
 	if _, ok := st.plan.Body.(*planner.AccessPlan); ok {
 		w.Text = withoutSecret(w.Text)
 	}
@@ -100,7 +100,7 @@ func (k *call) overdue() error {
 	return k.h.late(k.running, k.opts.Consistency).Late()
 }
 
-// turnPatience returns how long a read may still wait for one of the slots that limit concurrent long reads. An aggregate over a range of
+// turnPatience returns how long a read may still wait for its turns. An aggregate over a range of
 // partitions may wait indefinitely unless it has USING TIMEOUT, because its work cannot be split into pages.
 func (k *call) turnPatience(st *statement) time.Duration {
 	if !k.deadline.IsZero() {

@@ -2,7 +2,6 @@ package session
 
 import (
 	"context"
-	"sync"
 	"testing"
 	"time"
 
@@ -54,8 +53,8 @@ func (n deadNode) ApplySchema(context.Context, func(*schema.Snapshot, *schema.En
 func (deadNode) Timestamp(now int64) int64 { return now }
 
 // connect serves h and opens a connection to it.
-func connect(t *testing.T, h *Handler, maxBytes int64) (s *server.Server, send func(int, message.Message), receive func() (int, message.Message)) {
-	s = server.New(server.Options{Handler: h, Limits: server.Limits{MaxBytes: maxBytes}})
+func connect(t *testing.T, h *Handler) (s *server.Server, send func(int, message.Message), receive func() (int, message.Message)) {
+	s = server.New(server.Options{Handler: h})
 	l, err := harness.Listen(t, "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -100,7 +99,7 @@ func TestDeadNode(t *testing.T) {
 				return cql.Timeouts{Read: d, Range: d, Write: d, Counter: d, CAS: d, Truncate: d, Misc: d}
 			},
 		})
-		s, send, receive := connect(t, h, 0)
+		s, send, receive := connect(t, h)
 		send(0, message.NewStartup())
 		receive()
 		requests := []struct {
@@ -139,68 +138,6 @@ func TestDeadNode(t *testing.T) {
 		defer cancel()
 		if err := s.Shutdown(ctx); err != nil {
 			t.Errorf("the server does not end: %v", err)
-		}
-	})
-}
-
-// TestCrowdedScans refuses a scan behind a long queue only if the client has asked for that.
-func TestCrowdedScans(t *testing.T) {
-	harness.Bubble(t, func(t *testing.T) {
-		snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE k.t (a int PRIMARY KEY)")
-		node := deadNode{schemaOnly{snap: snap}, make(chan struct{})}
-		close(node.end)
-		for _, c := range []struct {
-			throw   string
-			waiting int
-			refused bool
-		}{{"1", crowd, true}, {"1", crowd - 1, false}, {"0", crowd, false}} {
-			h := New(Options{Backend: node, Partitioner: token.Murmur3{}})
-			h.scans.waiting.Store(int32(c.waiting * cap(h.scans.slots)))
-			s, send, receive := connect(t, h, 0)
-			send(0, message.NewStartup("THROW_ON_OVERLOAD", c.throw))
-			receive()
-			send(0, &message.Query{Query: "SELECT * FROM k.t", Options: &message.QueryOptions{Consistency: primitive.ConsistencyLevelOne}})
-			_, m := receive()
-			if _, refused := m.(*message.Overloaded); refused != c.refused {
-				t.Errorf("%+v: got %v", c, m)
-			}
-			if err := s.Shutdown(t.Context()); err != nil {
-				t.Error(err)
-			}
-		}
-	})
-}
-
-// TestScanWaitsForRoom sends two scans while two writes hold the bytes in flight for a moment. They are refused only if the
-// client has asked for that. Together they exceed the limit too, and must not wait for each other.
-func TestScanWaitsForRoom(t *testing.T) {
-	harness.Bubble(t, func(t *testing.T) {
-		snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE k.t (a int PRIMARY KEY)")
-		for throw, want := range map[string]bool{"0": false, "1": true} {
-			node := deadNode{schemaOnly{snap: snap}, make(chan struct{})}
-			h := New(Options{Backend: node, Partitioner: token.Murmur3{}, Waits: func(bool) bool { return true }})
-			s, send, receive := connect(t, h, 24<<10)
-			send(0, message.NewStartup("THROW_ON_OVERLOAD", throw))
-			receive()
-			for stream, text := range []string{"INSERT INTO k.t (a) VALUES (1)", "INSERT INTO k.t (a) VALUES (2)", "SELECT * FROM k.t", "SELECT * FROM k.t"} {
-				send(stream, &message.Query{Query: text, Options: &message.QueryOptions{Consistency: primitive.ConsistencyLevelOne}})
-			}
-			end := sync.OnceFunc(func() { close(node.end) })
-			if !want {
-				time.AfterFunc(100*time.Millisecond, end)
-			}
-			for i := range 4 {
-				stream, m := receive()
-				if _, refused := m.(*message.Overloaded); stream >= 2 && refused != want {
-					t.Errorf("THROW_ON_OVERLOAD %s: got %v", throw, m)
-				}
-				if i == 1 {
-					end()
-				}
-			}
-			if err := s.Shutdown(t.Context()); err != nil {
-				t.Error(err)
-			}
 		}
 	})
 }

@@ -129,6 +129,7 @@ func (k *call) retry(err error) bool {
 		k.out.reset(k)
 		k.r.DropAnswer()
 		k.env.Guard.Rewind(0)
+		k.r.AwaitReader()
 		err := k.awaitHere(0)
 		if err == nil {
 			err = k.chargeBody()

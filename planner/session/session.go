@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,6 +23,7 @@ import (
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser"
@@ -33,8 +35,8 @@ import (
 
 // Options configure a Handler. Backend and Partitioner are required.
 type Options struct {
-	// LongReads limits how many long reads run at the same moment, however many processors there are. 0 means no such limit.
-	LongReads   int
+	// Scheduler must be that of the server. Nil is only for a handler whose clients need not be treated fairly.
+	Scheduler   *fair.Scheduler
 	Backend     exec.Writer
 	Partitioner token.Partitioner
 	// Migration may be nil.
@@ -47,8 +49,8 @@ type Options struct {
 	ReadLimits *exec.ReadLimits
 	// Overflow says what to do with cells whose expiry is too late to be stored.
 	Overflow exec.OverflowPolicy
-	// Waits reports whether a write, or a read by key, may have to wait for other nodes or for the commit log. Such a request must not
-	// block the other requests of its connection. If Waits is nil, no request waits.
+	// Waits reports whether a write, or a read by key, may have to wait for other nodes, the commit log or compaction. Such a request
+	// must not block the other requests of its connection. If Waits is nil, no request waits.
 	Waits func(write bool) bool
 	// Cold reports whether reads are likely to wait for the disk. The reads of one connection then run concurrently, so that the disk gets
 	// several requests at a time. If Cold is nil, the answer is always no.
@@ -107,10 +109,10 @@ type Handler struct {
 	prepared *cache[[16]byte]
 	plans    *cache[string]
 	// followed is the schema that the last call of SchemaChanged has handled.
-	followed atomic.Pointer[schema.Snapshot]
-	scans    *scans
-	counters counters
-	slow     slowLog
+	followed  atomic.Pointer[schema.Snapshot]
+	manyCores bool
+	counters  counters
+	slow      slowLog
 }
 
 const defaultCacheBytes = 10 << 20
@@ -120,13 +122,16 @@ func New(o Options) *Handler {
 	for _, n := range []*int64{&o.PreparedBytes, &o.PlanBytes} {
 		*n = cmp.Or(*n, defaultCacheBytes)
 	}
+	if o.Scheduler == nil {
+		o.Scheduler = fair.New(fair.Options{})
+	}
 	if o.Access == nil {
 		o.Access = access.New(access.Options{Backend: o.Backend, Partitioner: o.Partitioner})
 	}
 	h := &Handler{
 		o: o, modifier: exec.NewModifier(o.Backend, o.BatchLimits, o.Overflow),
 		env:      planner.PrepareEnv{Partitioner: o.Partitioner, UserFunctions: o.UserFunctions.Enabled, Masking: o.Masking, Dialect: o.Dialect},
-		prepared: newCache[[16]byte](o.PreparedBytes), plans: newCache[string](o.PlanBytes), scans: newScans(o.LongReads),
+		prepared: newCache[[16]byte](o.PreparedBytes), plans: newCache[string](o.PlanBytes), manyCores: runtime.GOMAXPROCS(0) > 1,
 		node: planner.Env{Partitioner: o.Partitioner, Functions: exec.FunctionEnv(o.Backend)},
 	}
 	h.peers, _ = o.Backend.(exec.PagingPeers)
@@ -137,7 +142,7 @@ func New(o Options) *Handler {
 
 // NewConn implements server.Handler.
 func (h *Handler) NewConn(c *server.Conn) server.ConnHandler {
-	return &conn{h: h, c: c, user: c.User()}
+	return &conn{h: h, c: c, user: c.User(), bit: 1 << (c.Meter().Party().Conn % 64)}
 }
 
 // SchemaChanged removes the prepared statements that a schema change has invalidated. Source:
@@ -201,6 +206,8 @@ type conn struct {
 	h    *Handler
 	c    *server.Conn
 	user string // "" without a login
+	// bit stands for the connection in a connSet.
+	bit uint64
 	// audited caches the client's part of audit records.
 	audited atomic.Pointer[audit.Part]
 

@@ -1,8 +1,6 @@
 package session
 
 import (
-	"errors"
-
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/ram"
@@ -22,7 +20,7 @@ type sink struct {
 	have  []byte
 	rows  wire.RowsWriter
 	begun bool
-	// small is true while the answer is expected to be small, so that the read runs without one of the slots for long reads.
+	// small is true while the answer is expected to be small.
 	small bool
 	tab   ram.Tab
 }
@@ -69,12 +67,12 @@ func (s *sink) charge(size int) error {
 	return s.tab.Fit(size)
 }
 
-// errTooLong aborts an answer that has grown too large for a read that holds none of the slots for long reads. Clients never see this
-// error.
-var errTooLong = errors.New("the answer is too large for a request without a turn")
+// errTooLong aborts a read that was expected to be small. Clients never see it, but its type keeps the coordinator from taking it for a
+// failure of the replica.
+var errTooLong = cql.Serverf("the read is not small")
 
-// rowsPerTurn is the number of rows after which a read lets waiting ones run.
-const rowsPerTurn = 64
+// rowsPerStep is the number of rows that count as one step of a task.
+const rowsPerStep = 64
 
 // Row implements exec.Sink.
 func (s *sink) Row(cells [][]byte) error {
@@ -100,8 +98,8 @@ func (s *sink) Row(cells [][]byte) error {
 		s.rows.Cell(c)
 	}
 	s.rows.EndRow()
-	if t := s.k.turn; t != nil && s.rows.Count()%rowsPerTurn == 0 {
-		return t.Err()
+	if s.rows.Count()%rowsPerStep == 0 {
+		return s.k.opts.Task.Step(s.k.r.Context())
 	}
 	return nil
 }

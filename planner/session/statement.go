@@ -30,8 +30,8 @@ type statement struct {
 	qualified bool
 	// shared is true if the plan is valid for all statements that differ from this one only in their literals.
 	shared bool
-	// heavy is set after an execution returned many rows.
-	heavy atomic.Bool
+	// large holds the connections on which the last execution was not small, and "long" those on which it has done much work.
+	large, long connSet
 	// memory is the peak memory use, in bytes, of the statement's last execution as a long read. It is the estimate for the next
 	// execution.
 	memory atomic.Int64

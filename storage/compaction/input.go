@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -99,6 +100,7 @@ type meter struct {
 	ctx    context.Context
 	job    *Job
 	limit  *Limiter
+	pace   *fair.Task
 	inputs []*input
 	src    row.Source
 	// merged counts partitions by the number of inputs that contained them.
@@ -113,6 +115,9 @@ type meter struct {
 // tick updates the progress and waits as the throughput limit demands.
 func (m *meter) tick() error {
 	m.rows = 0
+	if err := m.pace.Step(m.ctx); err != nil {
+		return err
+	}
 	read := int64(0)
 	for _, in := range m.inputs {
 		read += in.read()

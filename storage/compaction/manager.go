@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
@@ -28,6 +29,8 @@ type Options struct {
 	Throughput int64
 	// Concurrent is the number of concurrent tasks (concurrent_compactors); 0 means 2.
 	Concurrent int
+	// Scheduler, unless nil, makes tasks give way to clients.
+	Scheduler *fair.Scheduler
 	// Writer holds the options for writing SSTables. The manager sets the fields that describe their content.
 	Writer sstable.WriterOptions
 	// Now is the clock; nil means the system clock.

@@ -230,7 +230,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	table := inputs[0].Projection.Table()
 	layout := row.NewLayout(table)
 	out := newOutput(m.opts.FS, s, t, inputs, m.writerOptions())
-	mt := &meter{ctx: ctx, job: job, limit: m.limit, merged: merged}
+	mt := &meter{ctx: ctx, job: job, limit: m.limit, pace: m.opts.Scheduler.Background(), merged: merged}
 	var sources []row.Source
 	for _, l := range inputs {
 		in := newInput(layout, l, len(inputs))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -24,7 +25,9 @@ func (rd *Reader) Answer(ctx context.Context, dst []byte, r *request.Read, st *t
 	a := answerings.Get().(*answering)
 	defer a.release()
 	a.read = *r
-	a.read.BypassCache = r.BypassCache || r.ForRepair && r.Keys == nil // a repair reads whole ranges in the background
+	if r.ForRepair && r.Keys == nil { // a repair reads whole ranges in the background
+		a.read.BypassCache, ctx = true, &fair.Paced{Context: ctx, Task: rd.opts.Scheduler.Background()}
+	}
 	if a.read.Scratch = &a.scratch; r.Memory != (ram.Account{}) {
 		return a.run(ctx, rd, st, dst)
 	}

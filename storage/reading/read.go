@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/internal/indexing"
@@ -22,6 +23,8 @@ import (
 
 // Options configure a Reader.
 type Options struct {
+	// Scheduler, unless nil, makes the reads of repairs give way to clients.
+	Scheduler   *fair.Scheduler
 	Partitioner token.Partitioner
 	Tombstones  TombstoneLimits
 	Guardrails  *guardrail.Rails // nil checks nothing

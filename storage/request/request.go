@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
@@ -114,6 +115,8 @@ type Read struct {
 	Scratch *row.Scratch
 	// Memory is the account that is charged for the rows which the read holds. AppendRead does not encode this field.
 	Memory ram.Account
+	// Task, unless nil, paces the read, and tells its replicas for whom they work. AppendRead does not encode this field.
+	Task *fair.Task
 	// Tally is set if the read is one piece of a scan that is split for several cores. The read adds its rows and tombstones to the counts
 	// in Tally, and leaves the warning about tombstones to Split.End.
 	Tally *Tally

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -84,7 +85,9 @@ func (c *Coordinator) startDoubted(ctx context.Context, p *ring.Placement, rd *r
 }
 
 func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consistency) {
-	c, done := b.c, b.done
+	// Only the first requests run on the caller's goroutine, so only they may wait for turns.
+	c, done, paced := b.c, b.done, b.ctx
+	b.ctx = fair.Unpaced(paced)
 	b.epoch, b.begun = p.Epoch, c.clock.Now()
 	b.replicas = c.appendCandidates(b.three[:0], replicas, cl)
 	b.acks = newAcks(p, cl, c.self.DC, b.replicas)
@@ -105,7 +108,7 @@ func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consisten
 	b.mu.Unlock()
 	// The nearest replica is asked last. It may be this node, whose local read blocks. The other replicas can then work during that read.
 	for i := b.need - 1; i >= 0; i-- {
-		b.send(i, i == 0 || b.doubted)
+		b.send(paced, i, i == 0 || b.doubted)
 	}
 }
 
@@ -151,16 +154,16 @@ func (b *block) nextLocked() func() {
 	i := len(b.asked)
 	data := !slices.ContainsFunc(b.asked, func(x contact) bool { return x.answer != nil })
 	b.asked = append(b.asked, contact{data: data})
-	return func() { b.send(i, data) }
+	return func() { b.send(b.ctx, i, data) }
 }
 
 // This method sends the read to the i-th replica. If the parameter "data" is true, it asks for rows rather than a digest.
-func (b *block) send(i int, data bool) {
+func (b *block) send(ctx context.Context, i int, data bool) {
 	kind := AskDigest
 	if data {
 		kind = AskData
 	}
-	b.c.ask(b.ctx, b.epoch, b.replicas[i], b.rd, kind, func(reply []byte, err error) { b.take(i, reply, err) })
+	b.c.ask(ctx, b.epoch, b.replicas[i], b.rd, kind, func(reply []byte, err error) { b.take(i, reply, err) })
 }
 
 // This method sends a read to one replica. A local read usually runs synchronously. The parameter "epoch" is the metadata epoch of the placement
@@ -176,7 +179,7 @@ func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *r
 		return
 	}
 	body := request.AppendRead(append(make([]byte, 0, 64), kind), rd)
-	m := messaging.Message{Verb: messaging.Read, Body: body, Timeout: c.timeouts.Load().Read, Epoch: epoch}
+	m := messaging.Message{Verb: messaging.Read, Body: body, Timeout: c.timeouts.Load().Read, Epoch: epoch, Tag: rd.Task.Tag()}
 	if rd.Keys == nil {
 		m.Verb, m.Timeout = messaging.ReadRange, c.timeouts.Load().Range
 	}

@@ -136,6 +136,8 @@ type Options struct {
 	MaxMessage int
 	// Health says which replicas are sick. If it is nil, none is.
 	Health Health
+	// Slowed, unless nil, reports whether the local replica delays writes.
+	Slowed func() bool
 	// VotesSync is true if the local replica syncs its Paxos votes, so that a vote always waits for the disk.
 	VotesSync bool
 	// Hints stores the writes that other nodes have missed. It is nil if this node stores no hints.
@@ -189,6 +191,7 @@ type state struct {
 
 	health      Health
 	votesSync   bool
+	slowed      func() bool
 	maxMessage  int
 	relays      relays
 	batchlog    BatchlogStrategy
@@ -235,7 +238,7 @@ func New(o Options) *Coordinator {
 		c.relays.tickets.Store(uint64(o.Random(1 << 62)))
 	}
 	c.contended, c.batchlog, c.maxMessage = o.Contended, o.Batchlog, cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage)
-	c.health, c.votesSync = cmp.Or[Health](o.Health, noSuspects{}), o.VotesSync
+	c.health, c.votesSync, c.slowed = cmp.Or[Health](o.Health, noSuspects{}), o.VotesSync, o.Slowed
 	c.SetTimeouts(o.Timeouts)
 	return c
 }

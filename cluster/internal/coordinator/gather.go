@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -84,7 +85,7 @@ const (
 // the parameter "search" is true, the replicas send only the live rows that match the filters and the index. Otherwise they send all rows
 // and tombstones.
 func (c *Coordinator) startGather(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency, search bool, done func(fetched)) {
-	g := &gather{c: c, ctx: ctx, p: p, rd: rd, cl: cl, need: p.BlockFor(cl, c.self.DC), begun: c.clock.Now(), done: done}
+	g := &gather{c: c, ctx: fair.Unpaced(ctx), p: p, rd: rd, cl: cl, need: p.BlockFor(cl, c.self.DC), begun: c.clock.Now(), done: done}
 	if search {
 		g.kind = AskMatches
 	}
@@ -99,7 +100,7 @@ func (c *Coordinator) startGather(ctx context.Context, p *ring.Placement, rd *re
 		g.maxBytes = max(waveBytes/len(fresh), leastBytes)
 	}
 	g.speculateLocked()
-	g.proceedAndUnlock(fresh)
+	g.proceedAndUnlock(ctx, fresh) // only these requests run on the caller's goroutine, so only they may wait for turns
 }
 
 // chooseLocked lists the replicas of each partition or token range that is to be read.
@@ -195,20 +196,20 @@ func (g *gather) speculateLocked() {
 		if g.mu.Lock(); g.done != nil {
 			fresh = g.assignLocked(func(x *piece) int { return min(g.need-x.good, 1) })
 		}
-		g.proceedAndUnlock(fresh)
+		g.proceedAndUnlock(g.ctx, fresh)
 	})
 }
 
 // proceedAndUnlock finishes the read if all partitions or token ranges before position g.end have enough answers. Otherwise it sends the
 // given new requests. It releases g.mu in both cases.
-func (g *gather) proceedAndUnlock(fresh []*call) {
+func (g *gather) proceedAndUnlock(ctx context.Context, fresh []*call) {
 	for g.met < g.end && g.pieces[g.met].good >= g.need {
 		g.met++
 	}
 	done := g.done
 	if done == nil || g.met < g.end {
 		g.mu.Unlock()
-		g.send(fresh)
+		g.send(ctx, fresh)
 		return
 	}
 	g.done = nil
@@ -222,11 +223,11 @@ func (g *gather) proceedAndUnlock(fresh []*call) {
 
 // This method sends the given requests to their replicas. This node is asked last, because a local read blocks, and the other replicas can
 // work meanwhile.
-func (g *gather) send(calls []*call) {
+func (g *gather) send(ctx context.Context, calls []*call) {
 	for _, local := range [...]bool{false, true} {
 		for _, x := range calls {
 			if g.c.isSelf(x.to) == local {
-				g.c.askParts(g.ctx, g.p.Epoch, x.to, g.readOf(x), g.kind, func(reply []byte, err error) { g.take(x, reply, err) })
+				g.c.askParts(ctx, g.p.Epoch, x.to, g.readOf(x), g.kind, func(reply []byte, err error) { g.take(x, reply, err) })
 			}
 		}
 	}
@@ -270,7 +271,7 @@ func (g *gather) take(x *call, reply []byte, err error) {
 		for _, i := range x.pieces {
 			g.pieces[i].good++
 		}
-		g.proceedAndUnlock(nil)
+		g.proceedAndUnlock(g.ctx, nil)
 		return
 	}
 	if isSilent(err) && isEarly(err) { // this replica is unavailable; try others
@@ -280,7 +281,7 @@ func (g *gather) take(x *call, reply []byte, err error) {
 		g.end = x.pieces[i]
 		g.err = g.errorOf(&g.pieces[g.end])
 	}
-	g.proceedAndUnlock(fresh)
+	g.proceedAndUnlock(g.ctx, fresh)
 }
 
 // This method returns how many more answers the partition or token range x needs, assuming that all pending requests for x succeed.

@@ -33,7 +33,7 @@ type heldWrite struct {
 func (w *writing) hold(m messaging.Message, apply func() error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.held = &heldWrite{inline: w.c.inline(w.c.self), apply: apply, message: m, flying: w.c.Depart()}
+	w.held = &heldWrite{inline: w.c.writesInline(w.c.self), apply: apply, message: m, flying: w.c.Depart()}
 	w.held.stop = w.c.clock.AfterFunc(min(heldAtMost, w.c.timeouts.Load().Write/4), func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()

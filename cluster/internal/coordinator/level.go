@@ -34,7 +34,7 @@ func (c *Coordinator) StartLevelling(ctx context.Context, epoch uint64, rd *requ
 		b.asked = append(b.asked, contact{data: true})
 	}
 	for i := range nodes {
-		b.send(i, true)
+		b.send(b.ctx, i, true)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -13,6 +14,7 @@ import (
 // askParts sends a read to one replica. The read may have several token ranges (Read.Within) or a size limit (Read.MaxBytes). A node that
 // runs an older version supports neither. Such a node is asked again without the size limit, and for each range separately.
 func (c *Coordinator) askParts(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func([]byte, error)) {
+	later := fair.Unpaced(ctx)
 	c.ask(ctx, epoch, n, rd, kind, func(reply []byte, err error) {
 		if !messaging.IsUnserved(err) || !rd.HasParts() {
 			done(reply, err)
@@ -20,7 +22,7 @@ func (c *Coordinator) askParts(ctx context.Context, epoch uint64, n *ring.Node, 
 		}
 		askOne := func(one *request.Read, done func([]byte, error)) {
 			one.MaxBytes = 0
-			c.ask(ctx, epoch, n, one, kind, done)
+			c.ask(later, epoch, n, one, kind, done)
 		}
 		if rd.Within == nil {
 			askOne(new(*rd), done)

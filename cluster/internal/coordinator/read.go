@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -19,6 +20,11 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 	local, err := c.judge(p, rd, cl)
 	if err != nil {
 		return nil, err
+	}
+	if rd.Task != nil && !cl.IsSerial() { // a Paxos round must not wait for turns, because it holds up writers
+		paced := row.New[fair.Paced](rd.Scratch)
+		*paced = fair.Paced{Context: ctx, Task: rd.Task}
+		ctx = paced
 	}
 	if local && c.current(p.Epoch) == nil {
 		it, err := c.local.Read(ctx, rd)

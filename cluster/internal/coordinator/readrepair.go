@@ -155,7 +155,7 @@ func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Muta
 		defer flying.Add(-1)
 		done(err)
 	}
-	if c.inline(to) {
+	if c.writesInline(to) {
 		end(nil, c.fenced(epoch, func() error { return c.local.ApplyDecided(stuck.BatchOrRepair, ms) }))
 		return
 	}

@@ -378,7 +378,7 @@ func (r *round) carryOut(change []byte) {
 		}
 	}
 	w.spread(live, m, r.flying.Load())
-	if self && !r.c.inline(r.c.self) {
+	if self && !r.c.writesInline(r.c.self) {
 		w.send(r.c.self, m, r.flying.Load(), nil)
 	} else if self {
 		w.end(r.c.self, commitHere())

@@ -179,6 +179,8 @@ func (s *scan) replicasOf(rd *request.Read) []*ring.Node {
 
 // await waits for the requests that fetch one block of rows, unless the client is gone.
 func (s *scan) await(w *wave) fetched {
+	s.rd.Task.Pause()
+	defer s.rd.Task.Resume()
 	select {
 	case o := <-w.reply:
 		return o

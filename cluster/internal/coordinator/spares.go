@@ -30,6 +30,12 @@ func (c *Coordinator) Suspect(n *ring.Node) bool { return c.health.Suspect(n) }
 // interrupt it. So while the disk is doubted, the local replica gets a message with a timeout, like any other replica.
 func (c *Coordinator) inline(n *ring.Node) bool { return c.isSelf(n) && !c.health.DiskDoubted() }
 
+// writesInline is inline for a write. The caller may be the goroutine that reads a peer's answers, which must not sleep while the storage
+// engine slows writes.
+func (c *Coordinator) writesInline(n *ring.Node) bool {
+	return c.inline(n) && (c.slowed == nil || !c.slowed())
+}
+
 // leastSpareDelay is the shortest time after which a step that writes asks a spare replica. It leaves room for a slow sync.
 const leastSpareDelay = 150 * time.Millisecond
 

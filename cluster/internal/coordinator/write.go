@@ -234,7 +234,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	}
 	flying := c.Depart()
 	w.spread(slices.DeleteFunc(live, c.isSelf), m, flying)
-	if self && !applied && !c.inline(c.self) {
+	if self && !applied && !c.writesInline(c.self) {
 		w.send(c.self, m, flying, nil)
 		self = false
 	}

@@ -33,7 +33,11 @@ type Peers struct {
 	Spawn func(func())
 	// Context returns a context that ends at a deadline. Simulations replace context.WithDeadline here.
 	Context func(time.Time) (context.Context, context.CancelFunc)
+	// Paced, unless nil, replaces Context for the reads that may wait for turns. It may itself wait.
+	Paced readContext
 }
+
+type readContext = func(*messaging.Request, *request.Read) (context.Context, context.CancelFunc)
 
 // This method returns an error if a request's epoch is outdated. Handlers call it both before and after their work. During the work, a
 // stream may have copied the data to a new replica, or a cleanup may have removed rows.
@@ -83,7 +87,13 @@ func (r *Replica) Serve(p Peers) {
 		}
 		return nil, r.DropBatch(schema.UUID(q.Body))
 	})
-	answer := func(q *messaging.Request, body []byte) ([]byte, error) {
+	unpaced := func(q *messaging.Request, _ *request.Read) (context.Context, context.CancelFunc) {
+		return p.Context(q.Deadline)
+	}
+	if p.Paced == nil {
+		p.Paced = unpaced
+	}
+	answer := func(q *messaging.Request, body []byte, contextOf readContext) ([]byte, error) {
 		if len(body) == 0 {
 			return nil, errEmpty
 		}
@@ -94,11 +104,11 @@ func (r *Replica) Serve(p Peers) {
 		case rd.Table == nil:
 			return nil, errUnknownTable
 		}
-		ctx, cancel := p.Context(q.Deadline)
+		ctx, cancel := contextOf(q, rd)
 		defer cancel()
 		return coordinator.Reply(ctx, r.noting(q), nil, rd, body[0])
 	}
-	read := func(q *messaging.Request) ([]byte, error) { return answer(q, q.Body) }
+	read := func(q *messaging.Request) ([]byte, error) { return answer(q, q.Body, p.Paced) }
 	handle(messaging.Read, read)
 	handle(messaging.ReadRange, read)
 	handle(messaging.ReadParts, read)
@@ -118,7 +128,7 @@ func (r *Replica) Serve(p Peers) {
 			if err != nil {
 				return nil, err
 			}
-			step.Read = func() ([]byte, error) { return answer(q, step.Change) }
+			step.Read = func() ([]byte, error) { return answer(q, step.Change, unpaced) }
 			reply, err := r.Paxos(v, step)
 			if err != nil || v == messaging.PaxosCommit {
 				return nil, err

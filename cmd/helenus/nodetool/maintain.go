@@ -15,6 +15,9 @@ import (
 // maintenanceVerbs are the nodetool commands that inspect a node or maintain its data.
 var maintenanceVerbs = map[string]verb{
 	admin.ClientStatsVerb.Name:      clientStatsVerb,
+	admin.QueriesVerb.Name:          {summary: "List the statements that run or wait on this node", run: queries},
+	admin.CancelQueryVerb.Name:      {summary: "Cancel a statement, also on its replicas", params: "<id>", run: cancelQuery},
+	admin.DisconnectVerb.Name:       disconnectVerb,
 	admin.ProfileLoadVerb.Name:      profileLoadVerb,
 	"toppartitions":                 profileLoadVerb,
 	admin.GCStatsVerb.Name:          {summary: "Print the pauses of the garbage collector since the last call", run: gcStats},

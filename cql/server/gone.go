@@ -1,0 +1,48 @@
+package server
+
+import (
+	"time"
+
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/backoff"
+)
+
+// goneCheck is how often a connection whose client has stopped sending checks whether that client is still there.
+const goneCheck = 250 * time.Millisecond
+
+// closeIfGone ends the connection's work if nobody will read its answers. It runs until the connection ends.
+//
+// A client that has closed its socket looks just like one that has closed only its sending side, until it is sent something. The closed
+// socket then answers with a reset.
+func (c *Conn) closeIfGone() {
+	for backoff.Sleep(c.ctx, goneCheck) == nil {
+		if isReset(c.net) || !c.knock() {
+			c.Close()
+		}
+	}
+}
+
+// knock sends something that does not change the answers, and reports whether the socket still works. In v5 that is an empty segment. In
+// earlier versions it is the first byte of the next answer, which is the same in all answers.
+func (c *Conn) knock() bool {
+	c.socket.Lock()
+	defer c.socket.Unlock()
+	switch {
+	case c.knocked || c.flying.Load() == 0:
+		return true
+	case c.framed:
+		c.knocked = true
+		return c.writeBytes(wire.AppendSegment(nil, nil, true, c.compression == wire.LZ4))
+	}
+	const responseBit = 0x80
+	c.knocked, c.sentAhead = true, 1
+	return c.writeBytes([]byte{byte(c.Version()) | responseBit})
+}
+
+// unsent returns what is left of the next bytes to write, after a knock. The caller holds c.socket.
+func (c *Conn) unsent(b []byte) []byte {
+	if c.knocked && len(b) > 0 {
+		b, c.knocked, c.sentAhead = b[c.sentAhead:], false, 0
+	}
+	return b
+}
