@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// This method returns the tree of a statement about roles, permissions or identities. It returns nil for any other statement.
+// This method returns the tree of a statement about roles, permissions, identities or service levels. It returns nil for any other statement.
 func (b *builder) access(s *statement) ast.Statement {
 	switch {
 	case s.Create != nil && s.Create.Role != nil:
@@ -48,6 +48,10 @@ func (b *builder) access(s *statement) ast.Statement {
 		g := s.Revoke.Permissions
 		b.permissions(&g.Permissions, &g.Resource)
 		return &ast.Grant{Revoke: true, Permissions: g.Permissions.names(), On: g.Resource.tree(), Role: g.Role.Name.Name}
+	case s.Level != nil:
+		return b.level(s.Level)
+	case s.Levels != nil:
+		return &s.Levels.list
 	case s.List != nil:
 		return s.List.tree()
 	}

@@ -30,6 +30,8 @@ type statement struct {
 	Truncate *tableName         `parser:"| 'TRUNCATE' 'COLUMNFAMILY'? @@"`
 	Timeout  *timeoutClause     `parser:"@@?"`
 	Feed     *feedStatement     `parser:"| @@"`
+	Level    *levelStatement    `parser:"| @@"`
+	Levels   *listLevels        `parser:"| @@"`
 	Create   *createStatement   `parser:"| 'CREATE' @@"`
 	Alter    *alterStatement    `parser:"| 'ALTER' @@"`
 	Drop     *dropStatement     `parser:"| 'DROP' @@"`

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// AccessPlan is the body of a statement about roles, permissions or identities. Package access executes it. The fields On and Permissions
-// are set for the statements that grant, revoke or list permissions. For a LIST without a resource, the field On is "".
+// AccessPlan is the body of a statement about roles, permissions, identities or service levels. Package access executes it. The fields On
+// and Permissions are set for the statements that grant, revoke or list permissions. For a LIST without a resource, the field On is "".
 type AccessPlan struct {
 	Statement   ast.Statement
 	On          auth.Resource
@@ -17,12 +17,15 @@ type AccessPlan struct {
 
 func (*AccessPlan) planBody() {}
 
-// prepareAccess plans a statement about roles, permissions or identities; ok is false for other statements.
+// prepareAccess plans a statement about roles, permissions, identities or service levels; ok is false for other statements.
 func (s *scope) prepareAccess(st ast.Statement) (p *AccessPlan, ok bool, err error) {
 	p = &AccessPlan{Statement: st, Permissions: auth.AllPermissions}
 	switch st := st.(type) {
-	case *ast.Role, *ast.Member, *ast.ListRoles, *ast.Identity:
+	case *ast.Role, *ast.Member, *ast.ListRoles, *ast.Identity, *ast.ListLevels:
 		return p, true, nil
+	case *ast.Level:
+		_, err = WithLevelOptions(auth.Level{}, st.With)
+		return p, true, err
 	case *ast.Grant:
 		if len(st.Permissions) > 0 {
 			p.Permissions = auth.ParsePermissions(st.Permissions)

@@ -40,7 +40,11 @@ func (p *Plan) TimeoutOf(env *Env) (time.Duration, error) {
 	if err != nil || unset {
 		return 0, err
 	}
-	d, err := types.ParseDurationBytes(v)
+	return asTimeout(types.ParseDurationBytes(v))
+}
+
+// asTimeout converts the result of parsing a duration to a timeout. It returns an error unless the duration is valid and in range.
+func asTimeout(d types.DurationValue, err error) (time.Duration, error) {
 	if err != nil || d.Months != 0 || d.Days != 0 || d.Nanos < int64(time.Millisecond) || d.Nanos > int64(maxTimeout) {
 		return 0, cql.Invalidf("The timeout must be between 1ms and 24h, without days and months")
 	}

@@ -31,7 +31,11 @@ func newConsole(cfg *config.Config, node *cluster.Node, t *nativeTransport) *con
 	}
 	if l, ok := t.options.Auth.(*logins); ok {
 		o.Superuser = func(ctx context.Context, role string, from netip.Addr) bool {
-			return l.roles.Superuser(ctx, role) && l.roles.Admit(ctx, role, from) == nil
+			if !l.roles.Superuser(ctx, role) {
+				return false
+			}
+			_, err := l.roles.Admit(ctx, role, from)
+			return err == nil
 		}
 	}
 	return console.New(o)

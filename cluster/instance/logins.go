@@ -86,5 +86,6 @@ func (l *logins) superuser(ctx context.Context, role, password string, from neti
 	if !l.roles.Superuser(ctx, user) {
 		return fmt.Errorf("%s is not a superuser", user)
 	}
-	return l.roles.Admit(ctx, user, from)
+	_, err = l.roles.Admit(ctx, user, from)
+	return err
 }

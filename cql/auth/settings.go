@@ -21,7 +21,7 @@ type CachePolicy struct {
 // Cache identifies a cache.
 type Cache uint8
 
-// The caches. RolesCache also holds the data centers and CIDR groups of the roles.
+// The caches. RolesCache also holds the data centers, CIDR groups and service levels of the roles.
 const (
 	RolesCache Cache = iota
 	PermissionsCache

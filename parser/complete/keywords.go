@@ -31,7 +31,7 @@ func (p *place) keywords(word string) []string {
 	case p.isAboutFeed():
 		listed = p.feedKeywords()
 	default:
-		listed = p.accepted(slices.DeleteFunc(allKeywords(), unwanted))
+		listed = append(p.accepted(slices.DeleteFunc(allKeywords(), unwanted)), levelKeywords(words, word)...)
 	}
 	if len(p.tokens) == 1 && p.follows("CREATE", "ALTER", "DROP", "DESCRIBE", "DESC") {
 		listed = append(slices.Clip(listed), "CHANGEFEED")

@@ -1,4 +1,4 @@
-// Package access manages roles and permissions, which are stored in system_auth, and executes the statements about
+// Package access manages roles, permissions and service levels, which are stored in system_auth, and executes the statements about
 // them. Main type: Manager, one per node. It caches the permissions of each role for a while. Source:
 // org.apache.cassandra.auth.CassandraRoleManager, CassandraAuthorizer.
 package access

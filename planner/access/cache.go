@@ -31,6 +31,8 @@ type cache[V any] struct {
 	size    int
 	// epoch counts the invalidations. The result of a read that began before an invalidation is not cached.
 	epoch atomic.Int64
+	// gaveUp maps a name to the time.Time at which getOrStale last waited for its entry in vain.
+	gaveUp sync.Map
 }
 
 type entry[V any] struct {
@@ -52,8 +54,7 @@ func (c *cache[V]) get(ctx context.Context, name string) (*V, error) {
 	if p.Validity == 0 || p.MaxEntries == 0 {
 		return c.load(ctx, name)
 	}
-	if found, ok := c.entries.Load(name); ok {
-		e := found.(*entry[V])
+	if e := c.peek(name); e != nil {
 		if age := time.Since(e.read); age < p.Validity {
 			if p.UpdateInterval > 0 && age >= p.UpdateInterval && !e.wanted.Swap(true) {
 				wake.Up(c.wake)
@@ -62,6 +63,60 @@ func (c *cache[V]) get(ctx context.Context, name string) (*V, error) {
 		}
 	}
 	return c.reload(context.WithoutCancel(ctx), name)
+}
+
+// peek returns the cached entry for a name, even if it has expired. It returns nil if there is none.
+func (c *cache[V]) peek(name string) *entry[V] {
+	found, _ := c.entries.Load(name)
+	e, _ := found.(*entry[V])
+	return e
+}
+
+// getOrStale waits for a read at most for stalePatience. If that was in vain, it starts no read of that entry for stalePause.
+const stalePatience, stalePause = 200 * time.Millisecond, 5 * time.Second
+
+// getOrStale is like get, for callers that must go on while system_auth is slow or unavailable. It then returns the expired entry, or nil
+// if there is none. If the parameter "early" is true, an entry that is used in the last quarter of its validity is reloaded in the
+// background, so that a busy client never waits.
+func (c *cache[V]) getOrStale(name string, early bool) *V {
+	var stale *V
+	if e := c.peek(name); e != nil {
+		p := c.policy.Load()
+		if age := time.Since(e.read); age < p.Validity {
+			due := early && age >= p.Validity-p.Validity/4 || p.UpdateInterval > 0 && age >= p.UpdateInterval
+			if due && !e.wanted.Swap(true) {
+				wake.Up(c.wake)
+			}
+			return e.value
+		}
+		stale = e.value
+	}
+	return cmp.Or(c.getSoon(name), stale)
+}
+
+// getSoon reads an entry, and returns nil if the read fails or is slow. A slow read goes on until the node's read timeout, and still fills
+// the cache.
+func (c *cache[V]) getSoon(name string) *V {
+	if at, ok := c.gaveUp.Load(name); ok && time.Since(at.(time.Time)) < stalePause {
+		return nil
+	}
+	done := make(chan *V, 1)
+	go func() {
+		defer close(done)
+		if v, err := c.get(context.Background(), name); err == nil {
+			c.gaveUp.Delete(name)
+			done <- v
+		}
+	}()
+	select {
+	case v, ok := <-done:
+		if ok {
+			return v
+		}
+	case <-time.After(stalePatience):
+	}
+	c.gaveUp.Store(name, time.Now())
+	return nil
 }
 
 // reload reads an entry. Callers within the same second share the read. Later ones do not, because that read may hang on a sick disk.
@@ -124,6 +179,7 @@ func (c *cache[V]) invalidate(names ...string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.epoch.Add(1)
+	c.gaveUp.Clear()
 	for name := range c.entries.Range {
 		if len(names) == 0 || slices.Contains(names, name.(string)) {
 			c.remove(name)

@@ -72,3 +72,27 @@ func TestCache(t *testing.T) {
 		}
 	})
 }
+
+// TestEarlyReload checks that a busy caller of getOrStale sees a change without ever waiting for a read.
+func TestEarlyReload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		reads := 0
+		c := newCache(auth.CachePolicy{Validity: 2 * time.Second, MaxEntries: 1}, make(chan struct{}, 1), func(context.Context, string) (*int, error) {
+			time.Sleep(time.Millisecond)
+			reads++
+			return new(reads), nil
+		})
+		last := c.getOrStale("a", true)
+		for range 40 {
+			time.Sleep(100 * time.Millisecond)
+			began := time.Now()
+			if last = c.getOrStale("a", true); time.Since(began) > 0 {
+				t.Fatal("the caller has waited")
+			}
+			c.refresh(t.Context())
+		}
+		if *last != 3 {
+			t.Errorf("the caller sees read %d, want 3", *last)
+		}
+	})
+}

@@ -16,16 +16,27 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// Admit returns an error if a role may not use this data center, or may not connect from the given address. The zero address stands for a
-// client in this process. Source: ClientState.validateLogin.
-func (m *Manager) Admit(ctx context.Context, user string, from netip.Addr) error {
-	if !m.o.CheckDatacenters && !m.o.CheckCIDRs {
-		return nil
+// Admit returns the effective service level of a role. It returns an error if the role may not use this data center, or may not connect
+// from the given address. The zero address stands for a client in this process. A level that cannot be read causes no error: the role
+// keeps the level that was cached last, or gets the default. Source: ClientState.validateLogin.
+func (m *Manager) Admit(ctx context.Context, user string, from netip.Addr) (auth.Level, error) {
+	if m.o.CheckDatacenters || m.o.CheckCIDRs {
+		p, err := m.profiles.get(ctx, user)
+		if err != nil {
+			return auth.Level{}, unreadable(err)
+		}
+		return p.level, m.admitPlace(ctx, p, from)
 	}
-	p, err := m.profiles.get(ctx, user)
-	if err != nil {
-		return unreadable(err)
+	if user != "" {
+		// Without an authorizer, nothing else makes a statement wait for system_auth, so the profile is reloaded before it expires.
+		if p := m.profiles.getOrStale(user, !m.o.Authorize); p != nil {
+			return p.level, nil
+		}
 	}
+	return auth.Level{}, nil
+}
+
+func (m *Manager) admitPlace(ctx context.Context, p *profile, from netip.Addr) error {
 	if m.o.CheckDatacenters && !p.allows(p.datacenters, m.o.Datacenter) {
 		return cql.Unauthorizedf("You do not have access to this datacenter (%s)", m.o.Datacenter)
 	}

@@ -19,6 +19,9 @@ type role struct {
 	auth.Role
 	name     string
 	memberOf []string
+	// levels holds the name of the attached service level. Only concurrent ATTACH statements can leave several names. These levels then
+	// combine like inherited ones, until the next ATTACH or DETACH.
+	levels []string
 }
 
 // role reads a role; ok is false if it does not exist.
@@ -32,7 +35,7 @@ func (m *Manager) role(ctx context.Context, name string) (r role, ok bool, err e
 	}
 	x := rows[0]
 	r = role{Role: auth.Role{Superuser: types.Bool(x[0]), CanLogin: types.Bool(x[1]), SaltedHash: string(x[2])}, name: name}
-	r.memberOf, err = types.Texts(x[3])
+	err = r.setMemberOf(x[3])
 	return r, true, err
 }
 
@@ -112,6 +115,8 @@ type profile struct {
 	roles               []string
 	// datacenters and cidrGroups are empty if the role is not restricted.
 	datacenters, cidrGroups []string
+	// level combines the service levels of the role and of the roles that it inherits.
+	level auth.Level
 }
 
 // grantSet holds the permissions of a role, including inherited ones.
@@ -151,6 +156,7 @@ func (m *Manager) readProfile(ctx context.Context, name string) (*profile, error
 		p.superuser = p.superuser || x.Superuser
 		p.roles = append(p.roles, x.name)
 	}
+	m.readLevel(ctx, p, list)
 	return p, m.readPlaces(ctx, p)
 }
 

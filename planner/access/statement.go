@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
@@ -24,8 +25,8 @@ type call struct {
 	rights rights
 }
 
-// Run executes a statement about roles, permissions or identities. The parameter "user" names the logged-in role, and is "" without a
-// login. As in Cassandra, Run checks the permissions first, and then whether the objects exist.
+// Run executes a statement about roles, permissions, identities or service levels. The parameter "user" names the logged-in role, and is
+// "" without a login. As in Cassandra, Run checks the permissions first, and then whether the objects exist.
 func (m *Manager) Run(ctx context.Context, user string, p *planner.AccessPlan, sink exec.Sink) (exec.Result, error) {
 	c := &call{Manager: m, ctx: ctx, user: user}
 	var err error
@@ -49,6 +50,10 @@ func (m *Manager) Run(ctx context.Context, user string, p *planner.AccessPlan, s
 		err = c.changeIdentity(st)
 	case *ast.Grant:
 		warnings, err = c.change(st, p.On, p.Permissions)
+	case *ast.Level:
+		err = c.changeLevel(st)
+	case *ast.ListLevels:
+		err = c.listLevels(st, sink)
 	case *ast.ListRoles:
 		err = c.listRoles(st, sink)
 	case *ast.ListPermissions:
@@ -79,6 +84,9 @@ func (c *call) createRole(st *ast.Role) error {
 	}
 	if st.Name == "" {
 		return cql.Invalidf("Role name can't be an empty string")
+	}
+	if strings.HasPrefix(st.Name, levelMark) {
+		return cql.Invalidf("Role names that begin with %q are reserved for service levels", levelMark)
 	}
 	if err := c.checkPlaces(o); err != nil {
 		return err
@@ -428,9 +436,9 @@ func (c *call) listRoles(st *ast.ListRoles, sink exec.Sink) error {
 func (c *call) everybody() (list []role, err error) {
 	rows, err := c.own.ask(c.ctx, "SELECT role, is_superuser, can_login, member_of FROM system_auth.roles")
 	for _, x := range rows {
-		above, bad := types.Texts(x[3])
-		err = cmp.Or(err, bad)
-		list = append(list, role{name: string(x[0]), Role: auth.Role{Superuser: types.Bool(x[1]), CanLogin: types.Bool(x[2])}, memberOf: above})
+		r := role{name: string(x[0]), Role: auth.Role{Superuser: types.Bool(x[1]), CanLogin: types.Bool(x[2])}}
+		err = cmp.Or(err, r.setMemberOf(x[3]))
+		list = append(list, r)
 	}
 	return list, err
 }

@@ -280,7 +280,7 @@ var errNodeLocal = cql.Invalidf("NODE_LOCAL consistency level is highly dangerou
 
 // allowed returns an error if the client's role lacks a permission, or if the operation is forbidden for everyone.
 func (k *call) allowed(ctx context.Context, plan *planner.Plan) error {
-	if err := k.h.o.Access.Admit(ctx, k.c.user, k.c.c.RemoteAddr().Addr()); err != nil {
+	if _, err := k.h.o.Access.Admit(ctx, k.c.user, k.c.c.RemoteAddr().Addr()); err != nil {
 		return err
 	}
 	if err := k.h.o.Access.Check(ctx, k.c.c.User(), plan.Needs); err != nil {

@@ -61,6 +61,10 @@ func accessType(st ast.Statement) string {
 			return "DROP_IDENTITY"
 		}
 		return "CREATE_IDENTITY"
+	case *ast.Level:
+		return string(st.Verb) + "_SERVICE_LEVEL"
+	case *ast.ListLevels:
+		return "LIST_SERVICE_LEVELS"
 	case *ast.ListRoles:
 		return "LIST_ROLES"
 	}

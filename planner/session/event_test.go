@@ -30,6 +30,7 @@ func TestEveryStatement(t *testing.T) {
 		false: { // open to each role, or decided by package access
 			"USE k", "DESCRIBE KEYSPACES", "DROP FUNCTION IF EXISTS k.f", "CREATE ROLE r", "GRANT r TO s", "GRANT SELECT ON k.t TO r",
 			"LIST ROLES", "LIST ALL PERMISSIONS", "DROP IDENTITY 'a'", "DROP TRIGGER IF EXISTS g ON k.none",
+			"CREATE SERVICE LEVEL l", "LIST ALL SERVICE LEVELS",
 		},
 	} {
 		for _, text := range texts {
@@ -44,7 +45,7 @@ func TestEveryStatement(t *testing.T) {
 			seen[fmt.Sprintf("%T", p.Statement)] = true
 		}
 	}
-	for _, file := range []string{"ast.go", "roles.go", "transaction.go"} {
+	for _, file := range []string{"ast.go", "level.go", "roles.go", "transaction.go"} {
 		source, err := os.ReadFile("../../parser/ast/" + file)
 		kinds := regexp.MustCompile(`func \(\*(\w+)\) statement\(\)`).FindAllSubmatch(source, -1)
 		if len(kinds) == 0 {

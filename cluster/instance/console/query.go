@@ -177,7 +177,8 @@ func (k *call) complete(ctx context.Context, a cursor) (choices []string, err er
 	described := strings.Fields("AGGREGATE CLUSTER FUNCTION INDEX KEYSPACE KEYSPACES MATERIALIZED SCHEMA TABLE TABLES TYPE")
 	err = k.inSession(ctx, func(s *remote.Session) error {
 		c := complete.Completer{
-			Session: s, First: strings.Fields("ALTER APPLY BEGIN CONSISTENCY CREATE DELETE DESCRIBE DROP EXPLAIN GRANT INSERT LIST REVOKE SELECT TRACING TRUNCATE UPDATE USE"),
+			Session: s,
+			First:   strings.Fields("ALTER APPLY ATTACH BEGIN CONSISTENCY CREATE DELETE DESCRIBE DETACH DROP EXPLAIN GRANT INSERT LIST REVOKE SELECT TRACING TRUNCATE UPDATE USE"),
 			Commands: map[string][]string{
 				"DESC": described, "DESCRIBE": described, "TRACING": {"ON", "OFF"},
 				"CONSISTENCY": strings.Fields("ALL ANY EACH_QUORUM LOCAL_ONE LOCAL_QUORUM LOCAL_SERIAL ONE QUORUM SERIAL THREE TWO"),

@@ -65,4 +65,6 @@ func (sh *shell) help(_ context.Context, c call) error {
 }
 
 // cqlVerbs are the first words of CQL's statements.
-var cqlVerbs = []string{"ALTER", "BEGIN", "CREATE", "DELETE", "DROP", "EXPLAIN", "GRANT", "INSERT", "LIST", "REVOKE", "SELECT", "TRUNCATE", "UPDATE", "USE"}
+var cqlVerbs = []string{
+	"ALTER", "ATTACH", "BEGIN", "CREATE", "DELETE", "DETACH", "DROP", "EXPLAIN", "GRANT", "INSERT", "LIST", "REVOKE", "SELECT", "TRUNCATE", "UPDATE", "USE",
+}

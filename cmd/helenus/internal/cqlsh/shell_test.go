@@ -228,6 +228,10 @@ func TestHelpExamples(t *testing.T) {
 			switch {
 			case dialect == "5.0" && strings.Contains(text, "cql_dialect"):
 				u.run("USE k;"+example, 2, "needs cql_dialect")
+			case name == "SERVICE_LEVEL": // this node has no logins, so each statement gets only as far as that check
+				for line := range strings.Lines(strings.TrimSpace(example)) {
+					u.run(line, 2, "have to be logged in")
+				}
 			case name != "TRANSACTION": // TestTransaction has its table
 				u.run("USE k;"+example, 0)
 			}

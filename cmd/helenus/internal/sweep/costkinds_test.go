@@ -219,6 +219,7 @@ var unmeasured = map[string]string{
 	"Other": "it is refused",
 	"CreateFunction CreateAggregate DropFunction":          "they change the schema of no table",
 	"Role Member Grant ListRoles ListPermissions Identity": "they touch only the roles; TestManyRoles measures them",
+	"Level ListLevels":                     "they touch only the roles and the service levels",
 	"Tombstones":                           "it runs as Compact does; TestChoicesScale in storage/compaction measures its choice",
 	"Relevel":                              "only the offline tools do it",
 	"publishChanges archiver.Run start.go": "they follow the commit log",
