@@ -11,7 +11,8 @@ import (
 
 // The grammar rules for the syntax of Cassandra 6.0 must not change the syntax errors of the dialect 5.0. So none of these rules may
 // consume a token when the dialect is 5.0. To ensure that, each rule begins with something that never matches in 5.0. That is either a
-// word from the list addedWords, or the empty rule "six", which only tests the dialect.
+// word from the list addedWords, or the empty rule "six", which only tests the dialect. The one exception is USING TIMEOUT, which
+// both dialects have.
 
 // addedWords holds the token values for the words that the dialect 6.0 adds. These words are not reserved, and can still be used as names.
 var addedWords = strings.Fields("#BETWEEN #CHECK #COMMENT #COMMENTS #SECURITY #LABEL #LABELS #FOR #COLUMN #FIELD #INDEXES #TIMEOUT #BYPASS #CACHE " +
@@ -38,6 +39,32 @@ func (*six) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
+// timed is a grammar rule that consumes no token. It succeeds in the dialect 6.0, and in the dialect 5.0 before a USING clause that has a
+// TIMEOUT. So any other USING clause keeps the syntax errors of Cassandra 5.0.
+type timed struct{}
+
+// Parse implements participle.Parseable.
+func (*timed) Parse(lex *lexer.PeekingLexer) error {
+	if c := (cursor{PeekingLexer: lex}); !c.six() && !c.beforeTimeout() {
+		return participle.NextMatch
+	}
+	return nil
+}
+
+// beforeTimeout reports whether the next tokens are "USING [TIMESTAMP value AND] TIMEOUT". It consumes nothing.
+func (c *cursor) beforeTimeout() bool {
+	defer c.LoadCheckpoint(c.MakeCheckpoint())
+	if !c.acceptText("USING") {
+		return false
+	}
+	if c.acceptText("TIMESTAMP") {
+		if _, err := literalOrMarker(c.PeekingLexer, kindInteger); err != nil || !c.accept(wordAnd) {
+			return false
+		}
+	}
+	return c.acceptWord("#TIMEOUT")
+}
+
 // This method reports whether the dialect is 6.0. It returns false if the cursor is at the end of the text.
 func (c *cursor) six() bool { return c.Peek().Pos.Column >= modeSix }
 
@@ -48,11 +75,11 @@ func (c *cursor) inTransaction() bool { return c.Peek().Pos.Column == modeTransa
 // follow it, but those sets cover only the dialect 5.0.
 var behindAny = kinds("LIKE IS NOT USING WITH")
 
-// This method reports whether the next token is in the given set, or begins a clause that only the dialect 6.0 has.
+// This method reports whether the next token is in the given set, or begins a clause that Cassandra 5.0 lacks and this dialect has.
 func (c *cursor) among(set *kindSet) bool {
 	k := c.kind()
 	return set.has(k) || c.six() && (behindAny.has(k) || c.Peek().Value == "#CHECK" || c.Peek().Value == "#BYPASS") ||
-		c.inTransaction() && (k >= kindEQ && k <= kindNEQ || c.Peek().Value == "#THEN")
+		c.inTransaction() && (k >= kindEQ && k <= kindNEQ || c.Peek().Value == "#THEN") || c.beforeTimeout()
 }
 
 // acceptWord consumes the next token if it is the given word, which must be an entry of addedWords.

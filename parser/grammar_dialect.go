@@ -11,7 +11,7 @@ import (
 
 // timeoutClause is the grammar rule for the USING TIMEOUT clause of SELECT and TRUNCATE.
 type timeoutClause struct {
-	Gate    six           `parser:"@@"`
+	Gate    timed         `parser:"@@"`
 	Timeout durationValue `parser:"'USING' '#TIMEOUT' @@"`
 }
 
@@ -24,7 +24,7 @@ func (t *timeoutClause) value() ast.Expr {
 
 // deleteUsing is the grammar rule for the USING clause of DELETE, which takes no TTL.
 type deleteUsing struct {
-	Gate  six               `parser:"@@"`
+	Gate  timed             `parser:"@@"`
 	Parts []deleteUsingPart `parser:"'USING' @@ ( 'AND' @@ )*"`
 }
 

@@ -2,6 +2,7 @@ package parser
 
 import (
 	"io"
+	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
 )
@@ -63,6 +64,8 @@ func (s *stream) Next() (lexer.Token, error) {
 		if word := addedWord(out.Value); word != "" {
 			out.Pos.Filename, out.Value = out.Value, word
 		}
+	case t.Kind == kindIdent && strings.EqualFold(out.Value, "TIMEOUT"): // USING TIMEOUT exists in both dialects
+		out.Pos.Filename, out.Value = out.Value, "#TIMEOUT"
 	case t.Kind >= firstKeyword:
 		out.Pos.Filename = out.Value
 		out.Value = t.Kind.String()

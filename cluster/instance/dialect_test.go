@@ -3,6 +3,7 @@ package instance_test
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,7 +25,7 @@ func TestDefaultDialect(t *testing.T) {
 			"SELECT * FROM ks.t WHERE k BETWEEN 1 AND 2 ALLOW FILTERING", "SELECT * FROM ks.t WHERE v != 'a' ALLOW FILTERING",
 			"SELECT * FROM ks.t WHERE v NOT IN ('a') ALLOW FILTERING", "SELECT * FROM ks.t WHERE v LIKE 'a%' ALLOW FILTERING",
 			"SELECT length(v) FROM ks.t", "SELECT * FROM ks.t BYPASS CACHE", "SELECT * FROM ks.t BYPASS CACHE USING TIMEOUT 10s",
-			"DELETE FROM ks.t USING TIMEOUT 10s WHERE k = 1", "CREATE TABLE ks.u LIKE ks.t", "COMMENT ON TABLE ks.t IS 'x'",
+			"CREATE TABLE ks.u LIKE ks.t", "COMMENT ON TABLE ks.t IS 'x'",
 			"ALTER TABLE ks.t ALTER v CHECK NOT NULL",
 		} {
 			if _, err := a.Query(text); err == nil {
@@ -42,11 +43,41 @@ func TestDefaultDialect(t *testing.T) {
 	})
 }
 
+// TestTimeoutInDefaultDialect checks that each kind of statement takes USING TIMEOUT, and waits just that long for a slow replica.
+func TestTimeoutInDefaultDialect(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 2, "")
+		c := s.Login("")
+		s.Run(c, replicated("2"), "CREATE TABLE ks.t (k int PRIMARY KEY, timeout int)")
+		texts := []string{
+			"SELECT * FROM ks.t USING #", "SELECT timeout FROM ks.t WHERE k = 1 USING #", "SELECT k FROM ks.t GROUP BY k USING #",
+			"SELECT * FROM ks.t WHERE k = 1 AND timeout = 1 LIMIT 1 ALLOW FILTERING USING #",
+			"INSERT INTO ks.t (k) VALUES (1) USING TIMESTAMP 42 AND #", `INSERT INTO ks.t JSON '{"k": 1}' USING #`,
+			"UPDATE ks.t USING # AND TTL 5 SET timeout = 1 WHERE k = 1", "DELETE FROM ks.t USING # WHERE k = 1",
+			"DELETE FROM ks.t USING TIMESTAMP 42 AND # WHERE k = 1", "DELETE FROM ks.t USING # AND TIMESTAMP 42 WHERE k = 1",
+			"BEGIN BATCH USING # DELETE FROM ks.t WHERE k = 1; DELETE FROM ks.t WHERE k = 2 APPLY BATCH", "TRUNCATE TABLE ks.t USING #",
+		}
+		for _, text := range texts {
+			s.Run(c, strings.Replace(text, "#", "TIMEOUT 5m", 1))
+		}
+		s.Nodes[1].SlowLink(time.Second)
+		defer s.Nodes[1].Heal()
+		for _, text := range texts {
+			began := time.Now()
+			_, err := queryAt(c, cql.All, strings.Replace(text, "#", "timeout 20ms", 1))
+			if took := time.Since(began); err == nil || took < 20*time.Millisecond || took > 500*time.Millisecond {
+				t.Errorf("%s: %v after %v", text, err, took)
+			}
+		}
+	})
+}
+
 // TestUsingTimeout lets statements end before the node's own timeouts: in a slow scan, and for want of a replica.
 func TestUsingTimeout(t *testing.T) {
 	harness.Tier2(t)
 	t.Parallel()
-	s := startSite(t, 2, dialect6+withFunctions+"user_defined_functions_fail_timeout: 60s\n"+
+	s := startSite(t, 2, withFunctions+"user_defined_functions_fail_timeout: 60s\n"+
 		"read_request_timeout: 60s\nrange_request_timeout: 60s\nwrite_request_timeout: 60s\n")
 	c := s.Login("")
 	s.Run(c, replicated("2"), createTable,
