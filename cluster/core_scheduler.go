@@ -49,7 +49,7 @@ func (n *core) pace(q *messaging.Request, rd *request.Read) (context.Context, co
 	r.task.Open(n.scheduler, q.Tag)
 	expect := fair.Little
 	if rd.Keys == nil {
-		expect = fair.Unknown
+		expect = fair.Some
 	}
 	_ = r.task.Begin(&r.deadline, expect, time.Until(q.Deadline)) // the context keeps the error
 	return &r.paced, func() {

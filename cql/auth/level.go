@@ -1,9 +1,13 @@
 package auth
 
-import "time"
+import (
+	"time"
+
+	"github.com/helenusdb/helenus/internal/fair"
+)
 
 // DefaultShares is the number of shares of a role without a service level. It is also the most that a level can have.
-const DefaultShares = 1000
+const DefaultShares = fair.DefaultShares
 
 // Level holds the options of a service level. A zero field means the default.
 type Level struct {

@@ -48,6 +48,8 @@ type Conn struct {
 	// meter and memory are the connection's shares of the processors and of Limits.Memory. They are set before the first request.
 	meter  fair.Meter
 	memory *ram.Pool
+	// addressPart is shared by the connections that have the same role and address.
+	addressPart *memoryPart
 
 	// Other goroutines also read the following fields.
 	stage    atomic.Uint32

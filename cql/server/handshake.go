@@ -105,7 +105,8 @@ func (c *Conn) login(e *wire.Envelope) bool {
 func (c *Conn) ready() {
 	c.dec.Limited = false
 	c.meter.Open(c.srv.scheduler, c.Party(c.User()))
-	c.memory = c.srv.memory.join(c.srv.limits.Memory, c.User(), c.remote.Addr())
+	c.addressPart = c.srv.memory.join(c.srv.limits.Memory, c.User(), c.remote.Addr())
+	c.memory = c.addressPart.pool.Part(connFactor)
 	c.handler = c.srv.handler.NewConn(c)
 	c.stage.Store(uint32(stageReady))
 	c.leaveHandshake()

@@ -108,8 +108,8 @@ func (c *Conn) makeRoom() error {
 		c.in = newChunk(1)
 		return nil
 	}
-	if c.w == len(c.in.b) && len(c.in.b) < busyChunk && !c.dec.Limited {
-		c.replace(busyChunk) // more data arrives than fits, so the client is busy
+	if c.w == len(c.in.b) && len(c.in.b) < c.srv.busySize() && !c.dec.Limited {
+		c.replace(c.srv.busySize()) // more data arrives than fits, so the client is busy
 		return nil
 	}
 	if c.w == len(c.in.b) && len(c.in.b) == busyChunk && c.crowded && c.previous <= mostShared {
@@ -144,7 +144,7 @@ func (c *Conn) makeRoom() error {
 		size = max(have+1, min(need, 2*max(len(c.in.b), have, c.previous)))
 	}
 	if !c.dec.Limited {
-		size = max(size, busyChunk, min(len(c.in.b), largeMemory))
+		size = max(size, c.srv.busySize(), min(len(c.in.b), largeMemory))
 	}
 	if size = 1 << bits.Len(uint(size-1)); !c.holdChunk(size) {
 		return errOver

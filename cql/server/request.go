@@ -43,7 +43,9 @@ type Request struct {
 	// The flag "moved" is true if Request.Go runs the request on another goroutine. That goroutine recycles the Request afterwards.
 	moved   bool
 	watched *watched
-	done    bool
+	// overflows is true if the request runs beyond the server's budget, and seated if it has a seat of Server.overflow.
+	overflows, seated bool
+	done              bool
 	// These two fields track a handover of the connection to a new goroutine. Both point to a shift, which is the period in which one
 	// goroutine serves the connection. The field "stalling" is set while a handover is allowed, which is between the calls of
 	// Request.MayStall and Request.resume. The field "relieved" is set afterwards if a handover did happen. The request then counts as
@@ -259,6 +261,7 @@ func (r *Request) cost() int64 { return int64(len(r.Body)) + requestCost }
 // them. f must answer r. If f panics, the client gets a server error. The Watch sets a timeout: if f makes no progress for that long, the
 // client gets the Watch's error.
 func (r *Request) Go(w Watch, f func()) {
+	r.enterOverflow()
 	r.Detach()
 	r.moved = true
 	r.watched = &watched{Context: r.conn.ctx, srv: r.conn.srv, request: r, watch: w}
@@ -310,6 +313,7 @@ func (r *Request) ran() {
 	}
 	c, w := r.conn, r.watched
 	c.watches.remove(w)
+	r.leaveOverflow()
 	r.leave()
 	if w.end.Load() == late {
 		c.srv.lost.Add(-1)

@@ -16,18 +16,18 @@ import (
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
-// patient is a handler whose requests run until they are released, or until their context ends. The text "read" is a read.
-type patient struct{ begun, release, ended chan struct{} }
+// lingering is a handler whose requests run until they are released, or until their context ends. The text "read" is a read.
+type lingering struct{ begun, release, ended chan struct{} }
 
-func newPatient() *patient {
-	return &patient{make(chan struct{}, 2), make(chan struct{}), make(chan struct{}, 2)}
+func newLingering() *lingering {
+	return &lingering{make(chan struct{}, 2), make(chan struct{}), make(chan struct{}, 2)}
 }
 
-func (p *patient) NewConn(*Conn) ConnHandler { return p }
+func (p *lingering) NewConn(*Conn) ConnHandler { return p }
 
-func (*patient) Closed() {}
+func (*lingering) Closed() {}
 
-func (p *patient) Serve(r *Request) {
+func (p *lingering) Serve(r *Request) {
 	r.Go(Watch{Limit: time.Hour, Reads: bytes.Contains(r.Body, []byte("read"))}, func() {
 		p.begun <- struct{}{}
 		select {
@@ -41,7 +41,7 @@ func (p *patient) Serve(r *Request) {
 
 func TestCancel(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
-		p := newPatient()
+		p := newLingering()
 		s, addr := start(t, Options{Handler: p})
 		c := connect(t, addr, cql.V4, wire.NoCompression)
 		for stream, text := range []string{"write", "read"} {
@@ -70,7 +70,7 @@ func TestClientGone(t *testing.T) {
 		for _, comp := range []wire.Compression{wire.NoCompression, wire.LZ4} {
 			t.Run(fmt.Sprint(v, comp), func(t *testing.T) {
 				t.Parallel()
-				p := newPatient()
+				p := newLingering()
 				s, addr := start(t, Options{Handler: p})
 				gone, half := connect(t, addr, v, comp), connect(t, addr, v, comp)
 				gone.query(1, "read")

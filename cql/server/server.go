@@ -74,18 +74,21 @@ type Server struct {
 
 	scheduler *fair.Scheduler
 	memory    memoryParts
+	// overflow has a seat for each request that runs although the budget is used up.
+	overflow *fair.Queue
 	// firstParty is added to the ids of connections, so that those of different nodes are unlikely to meet on a replica.
 	firstParty uint32
 
-	lastID    atomic.Uint32
-	coarse    atomic.Int64              // nanoseconds since the start, plus 1; advanced by the janitor
-	lastShed  atomic.Pointer[time.Time] // when a connection last refused the requests of a burst
-	lastFault atomic.Int64              // last time that a protocol error was logged
-	refused   atomic.Uint64
-	deaf      atomic.Int64 // number of connections without registered events
-	quiesced  atomic.Bool  // answers are held back
-	past      atomic.Int64 // number of requests on closed connections
-	lost      atomic.Int64 // timed-out requests whose goroutines are still running
+	lastID      atomic.Uint32
+	coarse      atomic.Int64              // nanoseconds since the start, plus 1; advanced by the janitor
+	lastShed    atomic.Pointer[time.Time] // when a connection last refused the requests of a burst
+	lastFault   atomic.Int64              // last time that a protocol error was logged
+	refused     atomic.Uint64
+	connections atomic.Int64
+	deaf        atomic.Int64 // number of connections without registered events
+	quiesced    atomic.Bool  // answers are held back
+	past        atomic.Int64 // number of requests on closed connections
+	lost        atomic.Int64 // timed-out requests whose goroutines are still running
 
 	mu          sync.Mutex // guards the fields below
 	stopping    bool
@@ -123,6 +126,7 @@ func New(o Options) *Server {
 		s.flushLog = func() error { return nil }
 	}
 	s.budget.limit, s.large.limit, s.draft = s.limits.MaxBytes, s.limits.MaxLargeBytes, newDraft()
+	s.overflow = fair.NewQueue(int(max(s.limits.MaxBytes/requestCost/overflowPart, leastOverflow)))
 	if n := s.limits.RequestsPerSecond; n > 0 {
 		s.rate = rate.NewLimiter(rate.Limit(n), n)
 	}
@@ -203,6 +207,7 @@ func (s *Server) start(nc net.Conn) {
 	c.group = group
 	c.shift.Store(newShift())
 	s.conns[c] = struct{}{}
+	s.connections.Add(1)
 	s.deaf.Add(1)
 	s.places[c] = s.handshaking.PushBack(c)
 	if s.handshaking.Len() > s.limits.MaxHandshakes {
@@ -240,6 +245,7 @@ func (s *Server) leave(c *Conn) {
 func (s *Server) remove(c *Conn) {
 	s.mu.Lock()
 	delete(s.conns, c)
+	s.connections.Add(-1)
 	s.past.Add(int64(c.served.Load()))
 	if c.events.Load() == 0 {
 		s.deaf.Add(-1)

@@ -90,3 +90,12 @@ func (q *Queue) waitersOf(p Party) (group, conn int) {
 	n := q.root.find(p.Role, p.Address)
 	return n.waiters, n.find(p.Conn).waiters
 }
+
+// charge counts work for which a party has taken no slot. It matters only while somebody waits.
+func (q *Queue) charge(p Party, cost time.Duration) {
+	if cost > 0 && q.waiting.Load() > 0 {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		q.root.charge(p, cost)
+	}
+}

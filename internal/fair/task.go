@@ -46,7 +46,8 @@ type Task struct {
 	borrowed       int16
 	steps          uint8
 	occupies, long bool
-	stepped        bool
+	// prepaid is true if the task has begun with a turn.
+	stepped, prepaid bool
 }
 
 // Open prepares an unused task.
@@ -85,27 +86,29 @@ func (t *Task) WaitUntil(deadline time.Time) {
 	}
 }
 
-// Expect says how much work a task is likely to be. It only decides the order among the requests of one connection.
+// Expect says how much work a task is likely to be. A wrong guess costs one turn, or a place in the line of its own connection.
 type Expect uint8
 
 // These are the values of Expect.
 const (
 	Little Expect = iota
 	Unknown
-	Much
+	Some // more than a quantum
+	Much // enough to count as long
 )
 
-// Begin starts the work, or starts it again. The task fails once its waits add up to "patience". Work that may be long first waits behind
-// the others of its connection, because a thousand requests that each ran their first quantum at once would be a flood too.
+// Begin starts the work, or starts it again. The task fails once its waits add up to "patience". On a loaded node, work that is not likely
+// to be light begins with a turn, because a thousand requests that each ran their first quantum at once would be a flood too.
 func (t *Task) Begin(ctx context.Context, e Expect, patience time.Duration) error {
 	if t.patience, t.measured = patience, t.s.now(); e == Little {
 		return nil
 	}
-	// One waiter may be just the connection's Meter.
-	if _, others := t.s.cpu.waitersOf(t.tag.Party); others < 2 {
-		return nil
+	if e == Unknown || !t.s.loaded.recent(t.measured) {
+		if _, others := t.s.cpu.waitersOf(t.tag.Party); others < 2 { // one waiter may be just the connection's Meter
+			return nil
+		}
 	}
-	if t.long = e == Much; t.long {
+	if t.prepaid, t.long = true, e == Much; t.long {
 		return t.turn(ctx, quantum, last)
 	}
 	return t.turn(ctx, quantum, quick)
@@ -291,7 +294,13 @@ func (t *Task) End() (unpaid time.Duration) {
 		t.s.short.set(t.measured)
 		t.s.meets(t.tag.Party, t.measured)
 	}
-	unpaid, t.unpaid = t.unpaid, 0
+	if unpaid, t.unpaid = t.unpaid, 0; t.Light() || unpaid <= 0 {
+		return unpaid
+	}
+	if t.s.count(unpaid, t.measured); t.prepaid {
+		t.s.cpu.charge(t.tag.Party, unpaid-quantum)
+		return 0
+	}
 	return unpaid
 }
 

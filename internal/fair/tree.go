@@ -117,15 +117,24 @@ func (n *node) next() *waiter {
 	}
 	w := conn.lines[conn.nextLine][0]
 	conn.nextLine ^= 1
-	cost := int64(w.cost) * DefaultShares / w.tag.weight()
-	for parent := n; parent != conn; cost = int64(w.cost) { // only roles have weights
-		c := parent.active[0]
-		parent.clock, c.served = c.served, c.served+cost
-		heap.Fix(&parent.active, 0)
-		parent = c
+	for parent := n; parent != conn; parent = parent.active[0] {
+		parent.clock = parent.active[0].served
 	}
+	n.charge(w.tag.Party, w.cost)
 	n.remove(w)
 	return w
+}
+
+// charge adds a cost to a party's nodes below the root n.
+func (n *node) charge(p Party, cost time.Duration) {
+	weighted := int64(cost) * DefaultShares / p.weight()
+	for _, key := range pathOf(p) {
+		c := n.child(key)
+		if c.served += weighted; c.waiters > 0 {
+			heap.Fix(&n.active, c.position)
+		}
+		n, weighted = c, int64(cost) // only roles have weights
+	}
 }
 
 // remove takes a waiter out of the tree whose root is n.

@@ -216,14 +216,15 @@ var errNodeLocal = cql.Invalidf("NODE_LOCAL consistency level is highly dangerou
 
 // allowed returns an error if the client's role lacks a permission, or if the operation is forbidden for everyone.
 func (k *call) allowed(ctx context.Context, plan *planner.Plan) error {
-	if _, err := k.h.o.Access.Admit(ctx, k.c.user, k.c.c.RemoteAddr().Addr()); err != nil {
+	level, err := k.h.o.Access.Admit(ctx, k.c.user, k.c.c.RemoteAddr().Addr())
+	if err != nil {
 		return err
 	}
+	k.applyLevel(level, plan)
 	if err := k.h.o.Access.Check(ctx, k.c.c.User(), plan.Needs); err != nil {
 		return err
 	}
 	if m := plan.Masks; m != nil {
-		var err error
 		if k.env.Unmask, err = k.h.o.Access.Unmask(ctx, k.c.c.User(), m.Table, m.Tested); err != nil {
 			return err
 		}

@@ -85,6 +85,8 @@ func (k *call) answerLarge(st *statement, prepared bool, p *wire.QueryParams) er
 	expect := fair.Unknown
 	if st.long.has(k.c) && !st.seeks() {
 		expect = fair.Much
+	} else if st.large.has(k.c) {
+		expect = fair.Some
 	}
 	err := k.answerPaced(st, prepared, p, expect)
 	if err == nil {

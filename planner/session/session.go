@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"net/netip"
 	"runtime"
 	"slices"
 	"sync"
@@ -142,6 +143,9 @@ func New(o Options) *Handler {
 
 // NewConn implements server.Handler.
 func (h *Handler) NewConn(c *server.Conn) server.ConnHandler {
+	// A request gets its shares when it arrives, so they must be known before the first one. That request reports any error.
+	level, _ := h.o.Access.Admit(c.Context(), c.User(), netip.Addr{})
+	c.Meter().SetShares(level.Shares)
 	return &conn{h: h, c: c, user: c.User(), bit: 1 << (c.Meter().Party().Conn % 64)}
 }
 

@@ -64,14 +64,13 @@ func racing(t *testing.T, test func(*testing.T, *site.Site)) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	for _, nodes := range []int{1, 2} {
 		harness.Bubble(t, func(t *testing.T) {
-			s := open(t, nodes, 10_000, 1)
 			harness.Network(t).SetLink(memnet.Link{})
-			test(t, s)
+			test(t, open(t, nodes, 10_000, 1))
 		})
 	}
 }
 
-// flood keeps so many scans running on each connection until the returned function is called. It calls "answered" after each.
+// flood keeps a scan running on each of so many connections until the returned function is called. It calls "answered" after each.
 func flood(s *site.Site, role string, connections int, answered func()) (stop func()) {
 	var running sync.WaitGroup
 	var conns []*client.Conn
@@ -112,8 +111,7 @@ func TestLightBesideScans(t *testing.T) {
 			}
 		}
 		s.Run(s.Login("b"), "SELECT * FROM system.local")
-		t.Log(len(ended))
-		if len(ended) > cap(ended)/2 {
+		if len(ended) > cap(ended)/4 {
 			t.Errorf("on %d nodes, the light requests have waited for %d scans", len(s.Nodes), len(ended))
 		}
 	})
@@ -127,7 +125,7 @@ func TestShares(t *testing.T) {
 		answers := make(chan string, 10_000)
 		defer flood(s, "a", 6, func() { answers <- "a" })()
 		defer flood(s, "b", 12, func() { answers <- "b" })()
-		for seen := 0; seen < 12; { // the first scans of b have begun before their shares were known
+		for seen := 0; seen < 12; { // the first scans of b begin at different times
 			if <-answers == "b" {
 				seen++
 			}
@@ -136,7 +134,6 @@ func TestShares(t *testing.T) {
 		for counts["b"] < 36 {
 			counts[<-answers]++
 		}
-		t.Log(counts)
 		if counts["a"] < 3*counts["b"] || counts["a"] > 5*counts["b"] {
 			t.Errorf("on %d nodes, the roles get %v scans", len(s.Nodes), counts)
 		}
@@ -179,7 +176,6 @@ func TestStop(t *testing.T) {
 			way.stop(line[1])
 			err, before := <-ended, reads.Load()
 			time.Sleep(10 * time.Second)
-			t.Log(reads.Load() - before)
 			if !strings.Contains(fmt.Sprint(err), way.want) || reads.Load()-before > 5 {
 				t.Errorf("the scan ends with %v, and the replica reads %d times more", err, reads.Load()-before)
 			}
