@@ -89,8 +89,7 @@ func (c *Conn) login(e *wire.Envelope) bool {
 	if err != nil {
 		c.authFails++
 		c.srv.history.failedLogins.Add(1)
-		c.leaveSeat()
-		_ = backoff.Sleep(c.ctx, failedLoginTime-time.Since(c.arrived)) // the answer to a closed connection is dropped
+		c.delayRefusal()
 		c.refuse(e, err)
 		return c.authFails < maxAuthFailures
 	}
@@ -99,6 +98,18 @@ func (c *Conn) login(e *wire.Envelope) bool {
 	c.send(e.Version, e.Stream, wire.OpAuthSuccess, nullToken)
 	c.ready()
 	return true
+}
+
+// A failed login takes at least failedLoginTime, and failedLoginStep longer for each other one that is being delayed. The time stays below
+// the timeouts of drivers.
+const failedLoginTime, failedLoginStep, failedLoginMost = 100 * time.Millisecond, 5 * time.Millisecond, 1500 * time.Millisecond
+
+// delayRefusal slows the clients that retry a login without a pause.
+func (c *Conn) delayRefusal() {
+	c.leaveSeat()
+	others := time.Duration(c.srv.failing.Add(1) - 1)
+	defer c.srv.failing.Add(-1)
+	_ = backoff.Sleep(c.ctx, min(failedLoginTime+others*failedLoginStep, failedLoginMost)-time.Since(c.arrived)) // a closed connection gets no answer
 }
 
 // ready creates the connection's handler.

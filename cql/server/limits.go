@@ -55,17 +55,16 @@ type Limits struct {
 }
 
 const (
-	maxEarlyMessages = 100                    // messages of one connection before READY
-	maxAuthFailures  = 3                      // failed logins on one connection
-	maxFaults        = 2                      // consecutive protocol errors
-	freeRequests     = 4                      // running requests that a connection can have even if others use the whole budget
-	requestCost      = 16 << 10               // overhead of a request: its stack and state
-	frameStep        = 64 << 10               // a message gets FrameTimeout for each frameStep bytes
-	flushSize        = 64 << 10               // buffered answers of this size are written at once
-	writeStep        = 1 << 19                // bytes of a write that must be sent within WriteTimeout
-	smallReply       = 16 << 10               // answers up to this size are copied together, larger ones are written from their own buffer
-	keepOutput       = 2 << 20                // buffers are pooled up to this size, which fits a usual page of rows
-	failedLoginTime  = 100 * time.Millisecond // the least time of a failed login, which slows clients that retry without a pause
+	maxEarlyMessages = 100      // messages of one connection before READY
+	maxAuthFailures  = 3        // failed logins on one connection
+	maxFaults        = 2        // consecutive protocol errors
+	freeRequests     = 4        // running requests that a connection can have even if others use the whole budget
+	requestCost      = 16 << 10 // overhead of a request: its stack and state
+	frameStep        = 64 << 10 // a message gets FrameTimeout for each frameStep bytes
+	flushSize        = 64 << 10 // buffered answers of this size are written at once
+	writeStep        = 1 << 19  // bytes of a write that must be sent within WriteTimeout
+	smallReply       = 16 << 10 // answers up to this size are copied together, larger ones are written from their own buffer
+	keepOutput       = 2 << 20  // buffers are pooled up to this size, which fits a usual page of rows
 	idleTime         = 2 * time.Second
 	lingerTime       = time.Second
 	lingerBytes      = 1 << 20

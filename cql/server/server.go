@@ -85,6 +85,7 @@ type Server struct {
 	lastFault   atomic.Int64              // last time that a protocol error was logged
 	refused     atomic.Uint64
 	connections atomic.Int64
+	failing     atomic.Int64 // failed logins whose answers are being delayed
 	deaf        atomic.Int64 // number of connections without registered events
 	quiesced    atomic.Bool  // answers are held back
 	past        atomic.Int64 // number of requests on closed connections

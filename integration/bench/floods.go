@@ -39,7 +39,7 @@ func always(text string) func(int) string { return func(int) string { return tex
 
 var floods = []flood{
 	{name: "scans", depth: 10, statement: always("SELECT * FROM n.big WHERE v = 'y' ALLOW FILTERING")},
-	{name: "aggregates", depth: 10, statement: always("SELECT count(*), max(v) FROM n.big")},
+	{name: "aggregates", depth: 10, statement: always("SELECT count(*), max(v) FROM n.big WHERE token(k) > 7000000000000000000")},
 	{name: "batches", depth: 10, statement: func(i int) string { return batchOf("sink", i, 200) }},
 	{name: "vectors", depth: 20, statement: func(i int) string { return "SELECT k FROM n.near ORDER BY v ANN OF " + vectorOf(-i) + " LIMIT 100" }},
 	{name: "hot", depth: 100, statement: func(i int) string {

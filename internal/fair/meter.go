@@ -77,3 +77,18 @@ func (m *Meter) Settle(ctx context.Context) {
 		m.s.passOn()
 	}
 }
+
+// EnterRounds limits the conditional writes that a flood has under way while it has rivals on a loaded node. Turns alone do not pace them,
+// because they gather behind a sync of the disk, and then all go on at once. The caller calls the result when the write has ended.
+func (m *Meter) EnterRounds(ctx context.Context) (leave func()) {
+	s := m.s
+	if !m.HasRivals() || !m.deep.Load() || !s.loaded.recent(s.now()) || s.rounds.Enter(ctx, m.Party(), quantum) != nil {
+		return func() {}
+	}
+	timer := time.AfterFunc(roundTime, s.rounds.Leave)
+	return func() {
+		if timer.Stop() {
+			s.rounds.Leave()
+		}
+	}
+}

@@ -25,6 +25,9 @@ const (
 	loadPart = 8
 	// diskSlots is how many requests may read from the disk at once while clients compete, for every eight processors.
 	diskSlots = 32
+	// roundSlots is how many conditional writes of competing floods may be under way, for each processor. One that takes longer than
+	// roundTime is waiting for a distant node or a contended key, and no longer counts.
+	roundSlots, roundTime = 24, 25 * time.Millisecond
 	// crowd is the number of waiters at which a client that prefers a refusal to a wait is refused.
 	crowd = 128
 )
@@ -41,20 +44,25 @@ type Options struct {
 
 // Scheduler decides whose work runs next. It is safe for concurrent use.
 type Scheduler struct {
-	o          Options
-	born       time.Time
-	processors int
-	cpu, disk  *Queue
-	dropped    dropped
+	o                 Options
+	born              time.Time
+	processors        int
+	cpu, disk, rounds *Queue
+	dropped           dropped
 
 	// These stamps say when a short request has ended, when a connection that is not deep has sent a request, when two requests in a row
 	// have come from different roles or addresses, and when the node was loaded.
 	short, shallow, mixed, loaded stamp
 	lastGroup                     atomic.Uint64
+	// long says when the connection longConn has done long work.
+	long     stamp
+	longConn atomic.Uint32
 
 	// Every request reads the stamps, so the counters keep off their cache line.
 	_                       [64]byte
 	windowBegan, windowWork atomic.Int64
+	// polled is the last time at which a turn has made Go look for new requests.
+	polled atomic.Int64
 	// occupied counts the long tasks and the processors that they have borrowed.
 	occupied atomic.Int32
 }
@@ -66,7 +74,10 @@ func New(o Options) *Scheduler {
 		o.Cold = func() bool { return false }
 	}
 	// The scheduler's time begins at "lately", so that a stamp of 0 lies far enough in the past.
-	return &Scheduler{o: o, born: time.Now().Add(-lately), processors: n, cpu: NewQueue(n / 2), disk: NewQueue(diskSlots * max(n/8, 1))}
+	return &Scheduler{
+		o: o, born: time.Now().Add(-lately), processors: n,
+		cpu: NewQueue(n / 2), disk: NewQueue(diskSlots * max(n/8, 1)), rounds: NewQueue(roundSlots * n),
+	}
 }
 
 func (s *Scheduler) now() time.Duration { return time.Since(s.born) }
@@ -98,7 +109,7 @@ func (s *Scheduler) meets(p Party, now time.Duration) (rivals bool) {
 	if s.mixed.due(now) && s.lastGroup.Load() != p.group() && s.lastGroup.Swap(p.group()) != 0 {
 		s.mixed.set(now)
 	}
-	return s.mixed.recent(now) || p.Deep && s.shallow.recent(now)
+	return s.mixed.recent(now) || p.Deep && (s.shallow.recent(now) || s.long.recent(now) && s.longConn.Load() != p.Conn)
 }
 
 // count adds work to the node's load, and reports whether the load is high enough for turns.
@@ -115,7 +126,12 @@ func (s *Scheduler) count(work, now time.Duration) (loaded bool) {
 // passOn completes a turn, for which the caller has got a slot of s.cpu. The slot stays taken until all goroutines that are ready have run.
 // So the longer Go's run queues are, the fewer turns are granted, and the waiting moves from those queues into the fair one.
 func (s *Scheduler) passOn() {
-	socket.Yield()
+	if now := s.now(); s.shallow.recent(now) || s.mixed.recent(now) || now-time.Duration(s.polled.Load()) >= longQuantum {
+		s.polled.Store(int64(now))
+		socket.Yield()
+	} else {
+		runtime.Gosched()
+	}
 	s.cpu.Leave()
 }
 

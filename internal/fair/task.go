@@ -168,13 +168,16 @@ func (t *Task) pay(ctx context.Context, now time.Duration) error {
 	s, work := t.s, t.unpaid
 	t.unpaid = 0
 	p := t.tag.Party
-	p.Deep = false // long work needs short turns of others, as a light client does
 	rivals, loaded := s.meets(p, now), s.count(work, now)
 	if p.Conn == 0 {
 		if !rivals || !loaded {
 			return nil
 		}
 		return t.turn(ctx, work, quick)
+	}
+	if s.long.due(now) {
+		s.longConn.Store(p.Conn)
+		s.long.set(now)
 	}
 	if t.occupy(); !loaded || int(s.occupied.Load())-int(t.borrowed) < s.processors && s.cpu.waiting.Load() == 0 && !s.short.recent(now) {
 		return t.checkDropped()

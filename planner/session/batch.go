@@ -37,6 +37,9 @@ func (k *call) serveBatch() {
 				k.allowCalls(k.r.Context())
 			}
 		}
+		if k.h.waits(conditionalBatch) && slices.ContainsFunc(k.parts, (*statement).serial) {
+			defer k.enterRounds()()
+		}
 		ctx := k.r.Context()
 		if !k.deadline.IsZero() {
 			ctx = cql.WithDeadline(ctx, k.deadline, k.h.late(k.running, p.Consistency).Late())

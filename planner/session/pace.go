@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -76,7 +77,9 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) (e
 func (k *call) answerLarge(st *statement, prepared bool, p *wire.QueryParams) error {
 	if !st.onlyReads() {
 		k.h.o.Scheduler.NoteShort(k.r.Arrived)
-		k.c.c.Meter().Charge(roundsWork)
+		if k.h.waits(st) && st.serial() {
+			defer k.enterRounds()()
+		}
 		return k.answer(k.r.Context(), st, prepared, p)
 	}
 	if k.c.c.PrefersRefusal() && k.h.o.Scheduler.Crowded(k.r.Task().Tag().Party) {
@@ -93,6 +96,12 @@ func (k *call) answerLarge(st *statement, prepared bool, p *wire.QueryParams) er
 		st.long.put(k.c, k.r.Task().Long())
 	}
 	return err
+}
+
+// enterRounds paces a conditional write that involves other nodes. The caller calls the result when the write has ended.
+func (k *call) enterRounds() (leave func()) {
+	k.c.c.Meter().Charge(roundsWork)
+	return k.c.c.Meter().EnterRounds(k.r.Context())
 }
 
 // answerPaced executes a read that takes turns with the work of other clients.
@@ -119,6 +128,19 @@ func (k *call) answerPaced(st *statement, prepared bool, p *wire.QueryParams, ex
 func (s *statement) onlyReads() bool {
 	switch s.plan.Body.(type) {
 	case *planner.SelectPlan, *planner.DescribePlan:
+		return true
+	}
+	return false
+}
+
+// serial reports whether a write needs rounds of Paxos.
+func (s *statement) serial() bool {
+	switch body := s.plan.Body.(type) {
+	case *planner.ModificationPlan:
+		return body.Serial()
+	case *planner.BatchPlan:
+		return slices.ContainsFunc(body.Statements, (*planner.ModificationPlan).Serial)
+	case *planner.TransactionPlan:
 		return true
 	}
 	return false
