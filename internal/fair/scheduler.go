@@ -18,6 +18,8 @@ const (
 	quantum = 300 * time.Microsecond
 	// longQuantum applies to long work while no short requests arrive, because each turn costs a few system calls.
 	longQuantum = 2 * time.Millisecond
+	// loneBatch is how much work a flood that is alone may start at once, so that its messages still travel in batches.
+	loneBatch = 8 * time.Millisecond
 	// lately is how long a client counts as present after its last request.
 	lately = 100 * time.Millisecond
 	// A node counts as loaded once the work within one window would keep 1/loadPart of its processors busy.
@@ -61,8 +63,8 @@ type Scheduler struct {
 	// Every request reads the stamps, so the counters keep off their cache line.
 	_                       [64]byte
 	windowBegan, windowWork atomic.Int64
-	// polled is the last time at which a turn has made Go look for new requests.
-	polled atomic.Int64
+	// batched is the cost of the turns since the last one that has yielded.
+	batched atomic.Int64
 	// occupied counts the long tasks and the processors that they have borrowed.
 	occupied atomic.Int32
 }
@@ -125,12 +127,10 @@ func (s *Scheduler) count(work, now time.Duration) (loaded bool) {
 
 // passOn completes a turn, for which the caller has got a slot of s.cpu. The slot stays taken until all goroutines that are ready have run.
 // So the longer Go's run queues are, the fewer turns are granted, and the waiting moves from those queues into the fair one.
-func (s *Scheduler) passOn() {
-	if now := s.now(); s.shallow.recent(now) || s.mixed.recent(now) || now-time.Duration(s.polled.Load()) >= longQuantum {
-		s.polled.Store(int64(now))
+func (s *Scheduler) passOn(cost time.Duration) {
+	if now := s.now(); s.shallow.recent(now) || s.mixed.recent(now) || s.batched.Add(int64(cost)) >= int64(loneBatch) {
+		s.batched.Store(0)
 		socket.Yield()
-	} else {
-		runtime.Gosched()
 	}
 	s.cpu.Leave()
 }
