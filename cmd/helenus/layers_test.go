@@ -120,7 +120,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/paxos":  "cql/schema",
 	"cluster/ring":            "cql cql/schema cql/token",
 
-	"planner/session": "cql cql/audit cql/guardrail internal/latency cql/schema cql/server cql/token cql/wire parser parser/ast planner " +
+	"planner/session": "cql/auth cql cql/audit cql/guardrail internal/latency cql/schema cql/server cql/token cql/wire parser parser/ast planner " +
 		"planner/access planner/exec planner/function storage/request internal/redact",
 	"planner/access":               "cql cql/auth internal/latency cql/schema cql/token cql/types parser parser/ast planner planner/exec",
 	"planner/exec":                 "cql cql/guardrail internal/latency cql/schema cql/token cql/types planner planner/function storage/request storage/row",

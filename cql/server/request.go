@@ -276,6 +276,7 @@ func (r *Request) run(f func()) {
 	r.watched.seen.Store(r.conn.srv.now())
 	r.conn.watches.add(r.watched)
 	if r.AwaitReader(); r.watched.begun.Swap(true) {
+		r.Scratch = nil // the handler has had no chance to clear it
 		r.Error(fair.ErrCancelled)
 		return
 	}

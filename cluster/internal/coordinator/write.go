@@ -234,7 +234,8 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	}
 	flying := c.Depart()
 	w.spread(slices.DeleteFunc(live, c.isSelf), m, flying)
-	if self && !applied && !c.writesInline(c.self) {
+	// Only a logged batch gets here from a peer's answer. Any other write is on its client's goroutine, where a delay rightly slows that client.
+	if self && !applied && (!c.inline(c.self) || t == cql.WriteBatch && !c.writesInline(c.self)) {
 		w.send(c.self, m, flying, nil)
 		self = false
 	}

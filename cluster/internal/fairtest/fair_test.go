@@ -4,6 +4,7 @@
 package fairtest
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"runtime"
@@ -16,6 +17,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/localring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
@@ -189,6 +191,59 @@ func TestStop(t *testing.T) {
 		before := reads.Load()
 		if _, err := c.Send(atAll(scan + " USING TIMEOUT 1m")); err != nil || reads.Load()-before < 10 {
 			t.Errorf("with USING TIMEOUT, the scan reads %d times: %v", reads.Load()-before, err)
+		}
+	})
+}
+
+// TestSlowedTable sends writes to a table whose compaction is behind, and then a read of another table, on one connection.
+func TestSlowedTable(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		s := open(t, 1, 4000, 2000)
+		c, tool := s.Login("a"), func(command string) { s.Tool(0, "-u a -pw a "+command) }
+		s.Run(c, "CREATE TABLE k.slow (k int PRIMARY KEY, v text)")
+		tool("flush k")
+		tool("setconcurrentcompactors 1")
+		tool("setcompactionthroughput 1")
+		var compaction sync.WaitGroup
+		defer compaction.Wait()
+		compaction.Go(func() { s.TryTool(0, "-u a -pw a compact k big") })
+		time.Sleep(time.Second)
+		for range 60 {
+			s.Run(c, "INSERT INTO k.slow (k) VALUES (1)")
+			tool("flush k slow")
+		}
+		harness.Await(t, "the writes are slowed", func() bool { return strings.Contains(s.Logged(), "Compaction is behind") })
+		writes := slices.Repeat([]client.Request{atAll(fmt.Sprintf("INSERT INTO k.slow (k, v) VALUES (1, '%08000d')", 0))}, 100)
+		var order []int
+		err := c.SendAll(append(writes, atAll("SELECT * FROM k.small WHERE k = 1")), func(i int, refusal error) {
+			if order = append(order, i); refusal != nil {
+				t.Error(refusal)
+			}
+		})
+		if ahead := slices.Index(order, len(writes)); err != nil || ahead > len(writes)/2 {
+			t.Errorf("the read has waited for %d writes: %v", ahead, err)
+		}
+	})
+}
+
+// TestUnreadAnswers lets one client ask for more than the node's memory, and read nothing. Another still gets a large answer.
+func TestUnreadAnswers(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		s := open(t, 2, 1000, 1000, func(o *localring.Options) {
+			set := o.Set
+			o.Set = func(c *config.Config) error {
+				err := set(c)
+				_, refusal := c.Set("a test", "memory_limit", "256MiB")
+				return cmp.Or(err, refusal)
+			}
+		})
+		paused, page := s.Login("a"), atAll("SELECT * FROM k.big")
+		go func() {
+			_ = paused.SendAll(slices.Repeat([]client.Request{page}, 100), func(int, error) { <-t.Context().Done() })
+		}()
+		time.Sleep(2 * time.Second)
+		if res, err := s.Login("b").Send(page); err != nil || len(res.Rows) != 1000 {
+			t.Errorf("%d rows: %v", len(res.Rows), err)
 		}
 	})
 }

@@ -302,7 +302,7 @@ func TestFormats(t *testing.T) {
 			args = append(args, "--cache-name", "RolesCache", "--max-entries", "1")
 		case "updatecidrgroup":
 			args = append(args, "office", "10.0.0.0/8")
-		case "dropcidrgroup", "getcidrgroupsofip", "settraceprobability":
+		case "cancelquery", "dropcidrgroup", "getcidrgroupsofip", "settraceprobability":
 			args = append(args, "1")
 		case "assassinate":
 			args = append(args, "127.0.0.9")
