@@ -12,12 +12,14 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql"
@@ -58,6 +60,8 @@ const slack = time.Second
 // Connect opens a session.
 func Connect(o Options) (*Cluster, error) {
 	config := gocql.NewCluster(o.Hosts...)
+	// Cassandra 3.11 does not tell the ports of its peers, because all its nodes have the same port. gocql then uses config.Port.
+	config.Port = cmp.Or(commonPort(o.Hosts), config.Port)
 	// Set gocql's Timeout so high that the deadline of each request expires first. The same Timeout applies to gocql's heartbeats, so
 	// gocql would take minutes to give up on a silent node. The Dialer detects silent nodes instead.
 	config.Timeout, config.ConnectTimeout, config.ReconnectInterval = longestRequest(o.Timeouts()), 5*time.Second, time.Second
@@ -108,6 +112,20 @@ func Connect(o Options) (*Cluster, error) {
 	c.current.Store(s)
 	go c.keep(ctx, *config)
 	return c, nil
+}
+
+// commonPort returns the port that all addresses name. It returns 0 if their ports differ, or if an address has none.
+func commonPort(addresses []string) (common int) {
+	for _, address := range addresses {
+		// An address without a port gives an empty text, which is no number.
+		_, text, _ := net.SplitHostPort(address)
+		port, err := strconv.Atoi(text)
+		if err != nil || common != 0 && port != common {
+			return 0
+		}
+		common = port
+	}
+	return common
 }
 
 func tlsOptions(l admin.OriginLogin) (*gocql.SslOptions, error) {
