@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -28,8 +29,11 @@ func (ops *tableOps) Layout() admin.Layout {
 		Host: ops.self.ID, Cluster: s.cluster.Name, ClusterID: s.cluster.ID, Partitioner: s.cluster.Partitioner, Epoch: s.epoch,
 		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: ops.folder.Version() >= format.V7,
 		Encrypted: ops.encryption.Encrypts(),
-		Migrating: s.meta.Migration.Keyspaces, Switched: s.meta.Migration.Phase == metadata.Deciding,
-		Feeds: sliceutil.Map(s.meta.Feeds, func(f *metadata.Feed) admin.SavedFeed { return feed.Save(s.meta, f) }),
+		Migrating: s.meta.Migration.Keyspaces,
+		Feeds:     sliceutil.Map(s.meta.Feeds, func(f *metadata.Feed) admin.SavedFeed { return feed.Save(s.meta, f) }),
+	}
+	if len(l.Migrating) > 0 {
+		l.Switched = new(s.meta.Migration.Phase == metadata.Deciding)
 	}
 	for _, x := range s.topology.Nodes() {
 		if len(x.Tokens) > 0 {
@@ -73,9 +77,23 @@ func SpansOf(p *ring.Placement, host schema.UUID, by token.Partitioner) (out []a
 	return out
 }
 
+// checkBackupTool refuses to give the decrypted files of a backup to a tool that knows nothing of encryption, and would store them in plain
+// text without asking the operator. Tools do not send their version. But every tool that demands --encrypt or --plain also holds its
+// snapshot, and no earlier tool does.
+func (ops *tableOps) checkBackupTool(tag string) error {
+	if ops.encryption.Encrypts() && strings.HasPrefix(tag, admin.BackupTagPrefix) && !ops.engine.Snapshots().IsHeld(tag) {
+		return admin.Refused("this node encrypts its files, and the backup might be plain: run helenus backup of this node's version, " +
+			"with --encrypt or --plain. If you did, the backup has lost contact with this node for a while: run it again")
+	}
+	return nil
+}
+
 // SnapshotSSTables implements admin.Archiver.
 func (ops *tableOps) SnapshotSSTables(tag string) (admin.SSTables, error) {
 	out := admin.SSTables{Tables: []admin.TableContent{}}
+	if err := ops.checkBackupTool(tag); err != nil {
+		return out, err
+	}
 	all, err := ops.engine.Snapshots().Tagged(tag)
 	if err != nil {
 		return out, err
@@ -117,6 +135,9 @@ func (ops *tableOps) HoldTransactions(ctx context.Context, h admin.Hold) error {
 
 // OpenSnapshotFile implements admin.Archiver.
 func (ops *tableOps) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int64, error) {
+	if err := ops.checkBackupTool(a.Tag); err != nil {
+		return nil, 0, err
+	}
 	f, err := ops.engine.Snapshots().OpenFile(a.Keyspace, a.Table, a.TableID, a.Tag, a.Name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, 0, admin.Failed("snapshot %s of %s.%s has been cleared or has expired, so its backup cannot be continued: make a new one", a.Tag, a.Keyspace, a.Table)

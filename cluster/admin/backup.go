@@ -63,8 +63,8 @@ type Layout struct {
 	// Migrating lists the keyspaces of a live migration.
 	Migrating []string `json:"migrating,omitempty"`
 	// Switched says that the migration has made this cluster authoritative for the keyspaces in Migrating. Until then, clients may see
-	// rows that this cluster still lacks.
-	Switched bool `json:"switched,omitempty"`
+	// rows that this cluster still lacks. The field is nil if nothing is being migrated, or if an older version leaves it out.
+	Switched *bool `json:"switched,omitempty"`
 	// Feeds lists the change feeds.
 	Feeds []SavedFeed `json:"feeds,omitempty"`
 }
@@ -94,6 +94,9 @@ type SSTable struct {
 	Fingerprint string           `json:"fingerprint"`
 	Sizes       map[string]int64 `json:"sizes"` // bytes by component
 }
+
+// BackupTagPrefix begins the tag of each snapshot that helenus backup takes.
+const BackupTagPrefix = "backup-"
 
 // Tag names a snapshot.
 type Tag struct {

@@ -26,6 +26,9 @@ func (sn *Keeper) Hold(tag string, d time.Duration) {
 	maps.DeleteFunc(h.until, func(_ string, until time.Time) bool { return !until.After(now) })
 }
 
+// IsHeld reports whether Hold currently protects the snapshots with the given tag.
+func (sn *Keeper) IsHeld(tag string) bool { return sn.holds.has(tag) }
+
 func (h *holds) has(tag string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -104,7 +104,7 @@ func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, r
 	for try := range snapshotTries {
 		before, err := c.agree(ctx, o.Keyspaces)
 		if err == nil {
-			m, err = plan(c, o)
+			m, err = plan(ctx, c, o)
 		}
 		if err != nil {
 			return nil, nil, err
@@ -116,7 +116,7 @@ func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, r
 		} else if !before.same(after, m.Keyspaces) || (errors.Is(err, errNotHeld) || errors.Is(err, errLacking)) && try < snapshotTries-1 {
 			err = nil
 		} else if err == nil {
-			m.notePartial(c)
+			m.notePartial(ctx, c)
 			if err = announce(ctx, s, m); err == nil {
 				err = putJSON(ctx, s, m.key(startedFile), m)
 			}
@@ -133,7 +133,7 @@ func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, r
 }
 
 // plan returns the manifest of a new backup with the cluster's current schema and ring. It does not list any SSTables yet.
-func plan(c *Cluster, o *Options) (*Manifest, error) {
+func plan(ctx context.Context, c *Cluster, o *Options) (*Manifest, error) {
 	l := c.layout()
 	m := &Manifest{
 		Name: o.Name, ID: strings.ToLower(rand.Text()[:12]), Created: time.Now().UTC(), Cluster: l.Cluster, ClusterID: l.ClusterID,
@@ -149,7 +149,7 @@ func plan(c *Cluster, o *Options) (*Manifest, error) {
 	for _, n := range c.nodes {
 		m.Spans[n.Host] = n.Spans
 	}
-	if m.notePartial(c); c.hasAll() {
+	if m.notePartial(ctx, c); c.hasAll() {
 		return m, nil
 	}
 	for _, name := range m.Keyspaces {

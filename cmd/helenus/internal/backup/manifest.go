@@ -119,7 +119,7 @@ func (m *Manifest) Size() (n int64) {
 }
 
 // tag is the name of the backup's snapshot on the nodes.
-func (m *Manifest) tag() string { return "backup-" + m.Name + "-" + m.ID }
+func (m *Manifest) tag() string { return admin.BackupTagPrefix + m.Name + "-" + m.ID }
 
 func (m *Manifest) key(file string) string { return path.Join(backupsFolder, m.Name, file) }
 

@@ -1,10 +1,12 @@
 package backup
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -14,12 +16,24 @@ import (
 
 // notePartial lists in m.Partial the keyspaces that the backup may hold only in part. A keyspace is listed if some node reports that the
 // keyspace is in a live migration that has not yet made this cluster authoritative.
-func (m *Manifest) notePartial(c *Cluster) {
+func (m *Manifest) notePartial(ctx context.Context, c *Cluster) {
 	for _, n := range c.nodes {
-		if !n.Switched {
+		if len(n.Migrating) > 0 && !n.hasSwitched(ctx) {
 			m.Partial = sortedSet(append(m.Partial, among(n.Migrating, m.Keyspaces)...))
 		}
 	}
+}
+
+// hasSwitched reports whether the node's live migration is known to have made this cluster authoritative. The layout of an older version
+// may not say so, and the status of the migration is asked then.
+func (n *node) hasSwitched(ctx context.Context) bool {
+	if n.Switched != nil {
+		return *n.Switched
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTime)
+	defer cancel()
+	var status admin.MigrationStatus
+	return n.Call(ctx, admin.MigrationStatusVerb.Name, admin.Nothing{}, &status) == nil && status.Phase == "switched"
 }
 
 func among(names, all []string) []string {
