@@ -37,6 +37,8 @@ type MigrationStep struct {
 	// FromSnapshots makes helenus migrate copy wait for SSTables from the origin's snapshots, instead of reading the origin's rows through
 	// CQL.
 	FromSnapshots bool `json:"from_snapshots,omitempty"`
+	// Tables names the tables, as "keyspace.table", whose copy from snapshots is to be repeated.
+	Tables []string `json:"tables,omitempty"`
 	// AcceptInexact allows the switchover to this cluster even if some rows may not be exact copies. Such rows arise because CQL hides
 	// part of a row's state, such as the row marker. The migration then has to guess that part.
 	AcceptInexact bool `json:"accept_inexact,omitempty"`
@@ -60,6 +62,19 @@ type Shipment struct {
 	Spans map[string][]Span `json:"spans"`
 	// Ring is a hash of this cluster's ring, which must not change before the files are imported.
 	Ring uint64 `json:"ring,string"`
+	// Altered holds the origin's definitions of the tables from which the origin has dropped columns that this cluster does not know. Each
+	// definition is an encoded schema change. The sender needs it to leave those columns out.
+	Altered [][]byte `json:"altered,omitempty"`
+	// Flush is nil if the node or the sender runs an older version, which does not check whether the snapshot was flushed.
+	Flush *FlushCheck `json:"flush,omitempty"`
+}
+
+// FlushCheck asks the sender of a snapshot for evidence that the memtables were flushed, and carries the sender's answer.
+type FlushCheck struct {
+	// Unproved lists the tables that may have had writes in memtables. The sender removes each table for which it finds evidence of a flush.
+	Unproved []schema.UUID `json:"unproved"`
+	// Optional says that the operator has accepted an inexact copy, so that the snapshot may be sent without such evidence.
+	Optional bool `json:"optional,omitempty"`
 }
 
 // OriginLogin holds the credentials for connecting to the origin. CA, Certificate and Key are PEM texts.
@@ -79,6 +94,9 @@ type MigrationResult struct {
 	Shipment *Shipment `json:"shipment,omitempty"`
 	// Complete is the answer to the step "sent". It says that all nodes of the Cassandra cluster have now sent their SSTables.
 	Complete bool `json:"complete,omitempty"`
+	// Audited is part of the answer to the step "switch". It says that Notes has a warning for each table that is not known to be exact. An
+	// older version leaves the field out.
+	Audited bool `json:"audited,omitempty"`
 }
 
 // MigrationProgress is the progress of one node in a migration. It contains no keys or values of rows.
@@ -124,4 +142,6 @@ type MigrationStatus struct {
 	// Inexact counts the rows that may not be exact copies, by keyspace.table. Such rows arise because CQL hides part of a row's state,
 	// such as the row marker. The migration then has to guess that part.
 	Inexact map[string]int64 `json:"inexact,omitempty"`
+	// Unproved has a sentence for each reason why some tables are not known to be exact copies.
+	Unproved []string `json:"unproved,omitempty"`
 }

@@ -87,7 +87,17 @@ type Migration struct {
 	AcceptInexact bool             `json:"accept_inexact,omitempty"`
 	// Roles is nil unless roles were copied. The migration's "check" step may set the field before the migration begins.
 	Roles *CopiedRoles `json:"roles,omitempty"`
+	// Audited says that Flaws is complete, because no older version has changed this record since the copy of all tables began. If it is
+	// false, a table without a flaw is not known to be exact.
+	Audited bool `json:"audited,omitempty"`
+	// Flaws holds, by "keyspace.table", the reasons why the copy of a table is not known to be exact. Emptying the table clears them.
+	Flaws map[string]Flaws `json:"flaws,omitempty"`
+	// Baseline is the latest census since snapshots were asked for. Flaws covers the origin's writes up to that census.
+	Baseline *Census `json:"baseline,omitempty"`
 }
+
+// Flaws is a set of reasons why the copy of a table is not known to be exact. Package migration defines the bits.
+type Flaws uint32
 
 // SnapshotCopy tracks a copy that is made from snapshots of the SSTables on the origin's nodes.
 type SnapshotCopy struct {
@@ -128,6 +138,8 @@ type Census struct {
 	// Starts is a hash of the origin's nodes and their start times. The counts of two records with different hashes cannot be compared,
 	// because a restarted node counts from 0.
 	Starts uint64 `json:"starts"`
+	// Runs is a hash of this cluster's processes, which changes when a node restarts, joins or leaves.
+	Runs uint64 `json:"runs,omitempty"`
 	// Foreign counts the unconditional writes of other clients, by "keyspace.table". Each entry is the origin's count minus the writes
 	// that this cluster has sent. Entries that are 0 are left out.
 	Foreign map[string]int64 `json:"foreign,omitempty"`

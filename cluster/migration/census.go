@@ -36,29 +36,36 @@ func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 		if taken(r.record()) {
 			return nil
 		}
-		// Check that the origin answers before clients' writes are paused, so that they are not paused for nothing.
-		if _, err := r.origin.Counts(ctx); err != nil {
-			return err
-		}
-		held, err := r.hold(ctx, state.Migration.Phase, func(ctx context.Context, m *metadata.Migration) error {
-			census, err := r.takeCensus(ctx, m)
-			if err == nil {
-				noteTruncation(m, census)
-				m.Census = census
-			}
-			return err
+		return r.withCensus(ctx, state.Migration.Phase, func(m *metadata.Migration, census *metadata.Census) error {
+			noteTruncation(m, census)
+			m.Census = census
+			return nil
 		})
-		if err != nil {
-			// Wait, so that the clients can catch up after their writes were paused. The error is ignored because the retry loop in
-			// persist checks ctx itself.
-			_ = backoff.Sleep(ctx, 4*held)
-		}
-		return err
 	})
 }
 
+// withCensus pauses the clients' writes, takes a census, and lets the callback "edit" change the migration record.
+func (r *run) withCensus(ctx context.Context, phase metadata.MigrationPhase, edit func(*metadata.Migration, *metadata.Census) error) error {
+	// Check that the origin answers before clients' writes are paused, so that they are not paused for nothing.
+	if _, err := r.origin.Counts(ctx); err != nil {
+		return err
+	}
+	held, err := r.hold(ctx, phase, func(ctx context.Context, m *metadata.Migration) error {
+		census, err := r.takeCensus(ctx, m)
+		if err != nil {
+			return err
+		}
+		return edit(m, census)
+	})
+	if err != nil {
+		// Wait, so that the clients can catch up after their writes were paused. The caller checks ctx before it tries again.
+		_ = backoff.Sleep(ctx, 4*held)
+	}
+	return err
+}
+
 // takeCensus counts the writes that other clients have sent to the origin. It takes the origin's total, and subtracts the writes that came
-// from this cluster's nodes.
+// from this cluster's nodes. It adds to m the flaws that the count reveals.
 //
 // Clients' writes must be paused (m.Held), but the nodes may still write to the origin to reconcile rows. So takeCensus asks the nodes for
 // their counts twice, before and after it asks the origin. It fails if a write was under way in between.
@@ -88,6 +95,10 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 		}
 		c.Truncated = max(c.Truncated, counts.Truncated[t.ID])
 	}
+	for _, a := range after {
+		c.Runs += a.Run
+	}
+	r.audit(m, c)
 	return c, nil
 }
 
@@ -145,13 +156,17 @@ func doubtOf(was, now *metadata.Census, ignoreConditional bool) string {
 	case was.Starts != now.Starts:
 		return "a node of the origin has restarted, joined or left, so its count of writes is lost"
 	case !maps.Equal(was.Foreign, now.Foreign):
-		tables := slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(was.Foreign)), maps.Keys(now.Foreign)))))
-		tables = sliceutil.Filter(tables, func(name string) bool { return was.Foreign[name] != now.Foreign[name] })
-		return "the origin has counted other writes to " + strings.Join(tables, ", ") + " than it has confirmed to this cluster"
+		return "the origin has counted other writes to " + strings.Join(foreignTables(was, now), ", ") + " than it has confirmed to this cluster"
 	case was.Paxos != now.Paxos && was.Rounds == now.Rounds && !ignoreConditional:
 		return "the origin has run a conditional write or a SERIAL read for another client (if those go to other keyspaces, give --ignore-conditional)"
 	}
 	return ""
+}
+
+// foreignTables returns the tables for which two censuses have different counts of other clients' writes.
+func foreignTables(was, now *metadata.Census) []string {
+	tables := slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(was.Foreign)), maps.Keys(now.Foreign)))))
+	return sliceutil.Filter(tables, func(name string) bool { return was.Foreign[name] != now.Foreign[name] })
 }
 
 // unchecked returns notes that name the checks which were skipped on entering a phase, because the operator gave an --ignore option.

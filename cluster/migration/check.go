@@ -69,7 +69,7 @@ func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (first *met
 			return nil, nil, err
 		}
 	}
-	first = &metadata.Migration{Keyspaces: keyspaces, Peers: c.Addresses(), LeftOut: append([]string{}, left...)}
+	first = &metadata.Migration{Audited: true, Keyspaces: keyspaces, Peers: c.Addresses(), LeftOut: append([]string{}, left...)}
 	// An error means that a node of the origin is down. A later step then asks for the truncations again.
 	if all, err := c.Truncations(ctx); err == nil {
 		first.Truncations = truncationsOf(tables, all)

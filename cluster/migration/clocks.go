@@ -26,52 +26,57 @@ type originClock struct {
 	skew trouble
 
 	mu sync.Mutex // guards the rest
-	// The field "floor" is a time that all clocks of the origin had reached at the last measurement. The field "measured" is the local
-	// time of that measurement, and has a monotonic reading. Both fields are zero until the first measurement.
-	floor, measured time.Time
+	// At the local time "measured", all clocks of the origin were between the times "floor" and "ceiling". The field "measured" has a
+	// monotonic reading. All three fields are zero until the first measurement.
+	floor, ceiling, measured time.Time
 }
 
-// This method returns a time that all clocks of the origin have reached by now. It returns the zero time before the first measurement.
-func (c *originClock) earliest() time.Time {
+// bounds returns two times between which all clocks of the origin are now. Both are zero before the first measurement.
+func (c *originClock) bounds() (earliest, latest time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.earliestLocked()
+	return c.boundsLocked(time.Now())
 }
 
-func (c *originClock) earliestLocked() time.Time {
+func (c *originClock) boundsLocked(now time.Time) (earliest, latest time.Time) {
 	if c.floor.IsZero() {
-		return c.floor
+		return earliest, latest
 	}
-	passed := time.Since(c.measured)
-	return c.floor.Add(passed - passed/driftPart)
+	passed := now.Sub(c.measured)
+	return c.floor.Add(passed - passed/driftPart), c.ceiling.Add(passed + passed/driftPart)
 }
 
-// This method records "slowest", the time of the origin's slowest clock. The caller has just asked the origin for that time, and "took" is
-// how long the request took. The new reading replaces the stored one if it is a tighter lower bound, or if it shows that the origin's
-// clock has been set back.
-func (c *originClock) note(slowest time.Time, took time.Duration) {
+// This method records the times of the origin's slowest and fastest clock, for which the caller has asked at the local time "began". A new
+// bound replaces the stored one if it is tighter, or if it shows that a clock of the origin has been set.
+func (c *originClock) note(slowest, fastest, began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if known := c.earliestLocked(); slowest.After(known) || known.After(slowest.Add(took+time.Millisecond)) {
-		c.floor, c.measured = slowest, time.Now()
+	now := time.Now()
+	took := now.Sub(began)
+	c.floor, c.ceiling = c.boundsLocked(now)
+	if c.measured = now; slowest.After(c.floor) || c.floor.After(slowest.Add(took+time.Millisecond)) {
+		c.floor = slowest
+	}
+	if fastest.Add(took).Before(c.ceiling) || c.ceiling.Before(fastest.Add(-time.Millisecond)) {
+		c.ceiling = fastest.Add(took)
 	}
 }
 
-// readClocks asks the origin's nodes for their times, and returns the time of the slowest clock. The result "skew" is an error if any of
+// readClocks asks the origin's nodes for their times, and returns the slowest and the fastest. The result "skew" is an error if any of
 // those clocks differs from this node's clock by more than maxSkew.
-func (s *Service) readClocks(ctx context.Context, c source) (slowest time.Time, skew, err error) {
+func (s *Service) readClocks(ctx context.Context, c source) (slowest, fastest time.Time, skew, err error) {
 	before := s.clock.Wall()
-	slowest, fastest, err := c.Clocks(ctx)
+	slowest, fastest, err = c.Clocks(ctx)
 	if off := max(before.Sub(slowest), fastest.Sub(s.clock.Wall())); err == nil && off > maxSkew {
 		skew = fmt.Errorf("the clock of this node and one of the origin differ by %v, so rows would expire at the wrong time: set them right", off.Round(time.Second))
 	}
-	return slowest, skew, err
+	return slowest, fastest, skew, err
 }
 
 // checkClocks returns an error if this node's clock is known to differ too much from the origin's clocks. It returns nil if the clocks
 // cannot be read, for example because a node of the origin is down.
 func (s *Service) checkClocks(ctx context.Context, c source) error {
-	_, skew, _ := s.readClocks(ctx, c)
+	_, _, skew, _ := s.readClocks(ctx, c)
 	return skew
 }
 
@@ -79,11 +84,11 @@ func (s *Service) checkClocks(ctx context.Context, c source) error {
 // begin or cease to agree, it asks for a new comparison of all rows, because rows may have been compared with a wrong time.
 func (r *run) measureClocks(ctx context.Context) error {
 	began := time.Now()
-	slowest, skew, err := r.readClocks(ctx, r.origin)
+	slowest, fastest, skew, err := r.readClocks(ctx, r.origin)
 	if err != nil {
 		return err
 	}
-	r.originClock.note(slowest, time.Since(began))
+	r.originClock.note(slowest, fastest, began)
 	if was := r.originClock.skew.get(); (was == nil) != (skew == nil) {
 		r.doubts.Add(1)
 	}
@@ -96,14 +101,6 @@ func (r *run) watchClocks(ctx context.Context) {
 		// The error can be ignored: the status reports a skew, and other requests report an origin that is down.
 		_ = r.measureClocks(ctx)
 	}
-}
-
-// EarliestBallot implements exec.Mirror. Cassandra rounds the time of a ballot down to a millisecond.
-func (p *passage) EarliestBallot() int64 {
-	if at := p.originClock.earliest(); !at.IsZero() {
-		return at.Add(-time.Millisecond).UnixMicro()
-	}
-	return 0
 }
 
 // awaitClock runs before one cluster takes over the conditional writes from the other. It waits until the clocks of the cluster that takes

@@ -2,7 +2,6 @@ package migration
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,25 +14,12 @@ import (
 )
 
 // A row that is copied by CQL is called a guess. Its values, timestamps and TTLs are right, but its row marker and the tombstones around
-// it are unknown. The metadata log counts such rows. If there are any, the operator must accept them before the switch to this cluster.
+// it are unknown. The metadata log counts such rows.
 
 // This type counts the inexact rows that this node has written and not yet reported to the metadata log. It is safe for concurrent use.
 type guesses struct {
 	mu      sync.Mutex // guards the rest
 	pending map[string]int64
-	// This field is the number of inexact rows that reconciliations have written since this node started.
-	made int64
-}
-
-// manyGuesses limits the extra comparisons that are made to avoid inexact rows. Before a reconciliation guesses a tombstone or a row
-// marker, the node may compare the row a second time, in case the difference has gone. The node stops doing so once it has written
-// manyGuesses inexact rows.
-const manyGuesses = 1000
-
-func (g *guesses) areMany() bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.made >= manyGuesses
 }
 
 // withGuesses adds two maps of counts key by key, and returns the sums in a new map.
@@ -59,7 +45,7 @@ func (r *run) noteGuess(ctx context.Context, t *schema.Table) error {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.pending, g.made = withGuesses(g.pending, one), g.made+1
+	g.pending = withGuesses(g.pending, one)
 	return nil
 }
 
@@ -99,21 +85,4 @@ func DescribeGuesses(counts map[string]int64) string {
 		parts = append(parts, fmt.Sprintf("and others in %d more tables", len(names)-most))
 	}
 	return strings.Join(parts, ", ")
-}
-
-// This text explains to the operator what can go wrong with a row that was copied by CQL.
-const consequence = "CQL hides tombstones, and the timestamp and TTL of the row itself. A write may bring back what the origin had deleted " +
-	"with a later timestamp, and a row that has only its key left may stay or vanish otherwise than at the origin"
-
-// checkAccepted returns an error if the migration is about to switch to this cluster while some rows may be inexact. The operator can
-// allow that switch with --accept-inexact.
-func checkAccepted(m *metadata.Migration, to metadata.MigrationPhase) error {
-	if to != metadata.Deciding || len(m.Guessed) == 0 || m.AcceptInexact {
-		return nil
-	}
-	advice := "Give --accept-inexact, or copy them exactly by helenus migrate copy --from-snapshots"
-	if m.Snapshots != nil {
-		advice = "They were changed by writes that have failed or passed this cluster by. Give --accept-inexact"
-	}
-	return errors.New("some rows have come by CQL and may be inexact: " + DescribeGuesses(m.Guessed) + ". " + consequence + ". " + advice)
 }

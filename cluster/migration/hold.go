@@ -40,7 +40,7 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 			// Wait, so that the clients can catch up after their writes were paused.
 			pause = 2 * held
 		}
-		if errors.Is(err, errForeign) || errors.Is(err, errTruncated) || IsDispute(err.Error()) || r.record().Phase != from || backoff.Sleep(ctx, pause) != nil {
+		if errors.Is(err, errForeign) || errors.Is(err, errInexact) || errors.Is(err, errTruncated) || IsDispute(err.Error()) || r.record().Phase != from || backoff.Sleep(ctx, pause) != nil {
 			break
 		}
 	}
@@ -107,7 +107,8 @@ func (r *run) leavePhase(ctx context.Context, m *metadata.Migration, to metadata
 	if err == nil {
 		err = r.checkCensus(ctx, m, to)
 	}
-	if err == nil {
+	// The census may have revealed a flaw.
+	if err = cmp.Or(err, checkAccepted(m, to)); err == nil {
 		setPhase(m, to)
 	}
 	return err
@@ -151,6 +152,9 @@ func (p *passage) answerInHold(ctx context.Context, q *question) error {
 		return nil
 	}
 	if err := p.checkCanClose(); err != nil || q.Ask == askQuiet {
+		return err
+	}
+	if err := p.workBacklogs(ctx, 0); err != nil {
 		return err
 	}
 	p.open.draining.Add(1)

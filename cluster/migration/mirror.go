@@ -120,6 +120,9 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 	if applied && !oneSided {
 		err = second()
 	}
+	if err != nil {
+		p.noteFailure(w)
+	}
 	p.note(w, oneSided || w.Earlier != nil, err)
 	if applied && err != nil {
 		return origin.Unknown(err, w.Level, w.Kind)
@@ -131,14 +134,21 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 func (p *passage) Decide(ctx context.Context, w *exec.Mirrored, here func() error) ([]string, [][][]byte, error) {
 	w.Level = stored(w.Level)
 	columns, rows, err := p.origin.Decide(context.WithoutCancel(ctx), w)
+	_, latest := p.originClock.bounds()
+	applied := err == nil && len(rows) > 0 && len(rows[0]) > 0 && bytes.Equal(rows[0][0], []byte{1})
 	var missed error
-	if err == nil && here != nil && len(rows) > 0 && len(rows[0]) > 0 && bytes.Equal(rows[0][0], []byte{1}) {
+	if applied && here != nil {
 		// An error is not returned: the client's write has succeeded at the origin, and the reconciliation copies its cells.
 		missed = here()
 	}
 	// The rows are marked for another comparison even if the result says "not applied". Cassandra may report that for a write which an
 	// earlier Paxos round has applied.
 	p.note(w, true, cmp.Or(err, missed))
+	if applied && here != nil && missed == nil {
+		p.noteBallot(ctx, w, latest)
+	} else if applied || err != nil && !origin.Rejected(err) {
+		p.noteFailure(w)
+	}
 	return columns, rows, err
 }
 
@@ -160,7 +170,7 @@ func (p *passage) note(w *exec.Mirrored, oneSided bool, err error) {
 	if !compares(p.record()) {
 		return
 	}
-	var why reason
+	why := reason{decided: w.Kind == cql.WriteCAS}
 	if err != nil {
 		why = reason{serial: w.Serial, inFlight: inFlightTime}
 		if w.Kind == cql.WriteBatch && !origin.Rejected(err) {

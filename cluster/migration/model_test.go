@@ -109,10 +109,11 @@ func (s *store) apply(x *exec.Statement, now int64) {
 	}
 }
 
-// decide runs a statement if its row exists, and has the value of a test in its first cell. It sets the statement's timestamp.
+// decide runs a statement if its row exists (with NotExists: is missing), and has the value of a test in its first cell. It sets
+// the statement's timestamp.
 func (s *store) decide(x *exec.Statement, now int64) bool {
 	r := openCursor(x.Table, s.live(scope{table: x.Table, key: x.Key}.read(now/1e6))).row
-	if r == nil || x.Tests != nil && (len(r.Cells) == 0 || !bytes.Equal(r.Cells[0].Value, x.Tests[0].Operands[0])) {
+	if (r == nil) != x.NotExists || x.Tests != nil && (len(r.Cells) == 0 || !bytes.Equal(r.Cells[0].Value, x.Tests[0].Operands[0])) {
 		return false
 	}
 	s.ballot = max(s.ballot+1, now)

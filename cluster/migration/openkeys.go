@@ -35,7 +35,7 @@ const (
 	reconcilers = 16
 )
 
-// This type says what must happen before a possibly differing row can be compared between the clusters.
+// This type says why a row may differ between the clusters, and what must happen before it can be compared.
 type reason struct {
 	// A read may first have to complete the partition's unfinished Paxos proposals. This field is the consistency level of that read, or 0
 	// if no such read is needed.
@@ -43,6 +43,10 @@ type reason struct {
 	// inFlight is how long to wait before the comparison, because a write may still be on its way. The wait starts again after each failed
 	// comparison, for example while a replica is down.
 	inFlight time.Duration
+	// The flag "decided" says that a conditional write has run on the row. Its estimated timestamp explains cells that differ.
+	decided bool
+	// The flag "suspect" says that a comparison has found the row different, and that it is not yet known whether a correction works.
+	suspect bool
 }
 
 // openKey is a row, or a range of rows, that may differ between the two clusters and must be compared again.
@@ -62,7 +66,9 @@ type openKey struct {
 	// consecutive reconciliations that have found the same hash again.
 	last uint64
 	same int
-	err  error
+	// The field "changes" counts the reconciliations that have found another hash than the one before.
+	changes int
+	err     error
 }
 
 // openKeys holds the keys of the rows that may differ between the two clusters, until a comparison finds each of them equal. It is safe
@@ -115,6 +121,7 @@ func (o *openKeys) add(sc scope, why reason) bool {
 }
 
 func (k *openKey) merge(why reason) {
+	k.decided, k.suspect = k.decided || why.decided, k.suspect || why.suspect
 	if k.serial != cql.Serial {
 		k.serial = cmp.Or(why.serial, k.serial)
 	}
@@ -163,7 +170,7 @@ func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 	o.mu.Lock()
 	was := *k
 	if k.again = time.Now().Before(k.due); !k.again {
-		k.reason = reason{}
+		k.serial, k.inFlight = 0, 0
 	}
 	o.mu.Unlock()
 	found, err := f(was)
@@ -176,17 +183,42 @@ func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 		k.last, k.same = found, max(k.same+1, disputedAfter)
 		k.rested = k.rested.Add(min(time.Duration(k.same)*time.Second, longestRest))
 	case err != nil:
-		k.merge(reason{was.serial, max(was.inFlight, inFlightTime)})
+		k.merge(reason{serial: was.serial, inFlight: max(was.inFlight, inFlightTime)})
 	case found == 0 && !k.again:
 		id := k.id()
 		delete(o.keys, id)
 		o.bytes -= sizeOf(id)
 	case found != 0:
 		if k.same++; found != k.last {
-			k.last, k.same = found, 0
+			k.last, k.same, k.changes = found, 0, k.changes+1
 		}
 		// The pause is random, so that nodes which reconcile the same counter do not keep doing so at the same moment.
 		k.rested = k.rested.Add(time.Duration(o.random() % uint64(inFlightTime)))
+	}
+	// The first look and the correction each change the hash. Further changes come from clients, which may go on for ever.
+	k.suspect = k.suspect && err == nil && found != 0 && k.same < stuckAfter && k.changes <= 2
+}
+
+// hasSuspects reports whether a row that a comparison has found different may still turn out to be stuck.
+func (o *openKeys) hasSuspects() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, k := range o.keys {
+		if k.suspect {
+			return true
+		}
+	}
+	return false
+}
+
+// retryStuck gives the stuck rows new attempts, because the operator may have removed the cause.
+func (o *openKeys) retryStuck() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, k := range o.keys {
+		if k.err == nil && k.same >= stuckAfter {
+			k.same, k.changes, k.suspect = 0, 0, true
+		}
 	}
 }
 
@@ -196,6 +228,7 @@ func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 func (o *openKeys) state(chosen bool) (n int64, due time.Time, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	var stuck []string
 	for _, k := range o.keys {
 		if k.due.After(due) {
 			due = k.due
@@ -206,12 +239,17 @@ func (o *openKeys) state(chosen bool) (n int64, due time.Time, err error) {
 			if !chosen {
 				err = fmt.Errorf("%v %w", k.scope, k.err)
 			}
-		case isObstacle(err), err != nil && !isObstacle(k.err) && k.same < stuckAfter:
-		case k.err != nil:
+		case k.err == nil && k.same >= stuckAfter:
+			stuck = append(stuck, k.String())
+		case k.err != nil && (err == nil || isObstacle(k.err)):
 			err = fmt.Errorf("compare %v: %w", k.scope, k.err)
-		case k.same >= stuckAfter:
-			err = obstaclef("%v still differs after each correction: write or delete the row through this cluster", k.scope)
 		}
+	}
+	if slices.Sort(stuck); len(stuck) > 0 && !errors.Is(err, errDisputed) {
+		err = obstaclef("each of these rows still differs after its correction: %s. The origin may ignore a tombstone that is older than "+
+			"gc_grace_seconds and that one of its replicas has missed. Write or delete the rows through this cluster. To keep them all, run "+
+			"nodetool flush and nodetool compact on each node of the origin before the switch, and then helenus migrate copy --from-snapshots",
+			listOf(stuck, "; ", 100))
 	}
 	return int64(len(o.keys)), due, err
 }

@@ -16,7 +16,7 @@ func TestKeyStaysOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sc := scope{table: &schema.Table{}, key: []byte{1}}
 		o := &openKeys{limit: sizeOf(sc.id()), random: rand.Uint64}
-		if !o.add(sc, reason{cql.LocalSerial, inFlightTime}) || o.add(scope{table: sc.table, key: []byte{2}}, reason{}) {
+		if !o.add(sc, reason{serial: cql.LocalSerial, inFlight: inFlightTime}) || o.add(scope{table: sc.table, key: []byte{2}}, reason{}) {
 			t.Fatal("there is room for exactly one key")
 		}
 		if o.due(true, false) != nil {

@@ -72,6 +72,8 @@ type answer struct {
 	Connections []netip.AddrPort    `json:"connections,omitempty"`
 	Login       admin.OriginLogin   `json:"login,omitzero"`
 	Sent        origin.Sent         `json:"sent,omitzero"`
+	// Run is a random number that identifies the node's process. It is 0 if the node runs an older version, which records no flaws.
+	Run uint64 `json:"run,omitempty"`
 }
 
 // askTime is the longest wait for an answer.
@@ -119,7 +121,7 @@ func (s *Service) serve(ctx context.Context, body []byte) ([]byte, error) {
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, err
 	}
-	var a answer
+	a := answer{Run: s.process}
 	if err := s.answer(ctx, &q, &a); err != nil {
 		a.Error = err.Error()
 	}
@@ -163,6 +165,7 @@ func (s *Service) answer(ctx context.Context, q *question, a *answer) (err error
 	case askServing:
 		return nil
 	case askRetry:
+		p.open.retryStuck()
 		return p.tryAgain(ctx)
 	case askReady:
 		return cmp.Or(s.port.CheckBatchLog(inFlightTime), s.checkHints())
@@ -172,7 +175,7 @@ func (s *Service) answer(ctx context.Context, q *question, a *answer) (err error
 		return p.answerInHold(ctx, q)
 	case askSent:
 		err := p.answerInHold(ctx, q)
-		a.Sent = p.origin.Sent()
+		a.Sent = p.origin.Sent().Plus(p.sentBefore)
 		return err
 	}
 	return fmt.Errorf("unknown question %q", q.Ask)

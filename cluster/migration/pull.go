@@ -16,7 +16,7 @@ import (
 // removes a cell with a tombstone that has the cell's own timestamp. That is safe, because the origin's tombstone for the cell must be at
 // least that new. For the same reason a reconciliation never deletes a whole row, except a row of counters.
 
-// errLookAgain makes the caller compare a row once more before a guessed tombstone or row marker is written.
+// errLookAgain makes the caller compare a row once more before a correction gives its table a flaw.
 var errLookAgain = errors.New("the row must be compared again before it is reconciled")
 
 // This method changes a row in this cluster so that it equals the origin's row. After the switch to this cluster, the method adds no
@@ -28,8 +28,13 @@ func (m *reconciler) pull(ctx context.Context, ours, theirs *row.Row) error {
 		}
 	}
 	ms, guessed := m.pulled(ours, theirs)
-	if guessed && m.patient {
-		return errLookAgain
+	if m.originDecides && (guessed || !m.isExplained(ours, theirs)) {
+		if m.patient {
+			return errLookAgain
+		}
+		if err := m.noteFlaws(ctx, m.sc.table, flawCorrected); err != nil {
+			return err
+		}
 	}
 	if guessed && m.originDecides {
 		if err := m.noteGuess(ctx, m.sc.table); err != nil {
@@ -37,6 +42,22 @@ func (m *reconciler) pull(ctx context.Context, ours, theirs *row.Row) error {
 		}
 	}
 	return m.writeHere(ctx, ms)
+}
+
+// isExplained reports whether the mirror itself accounts for all cells that differ. The mirror leaves counters and some changes of lists to
+// the origin, and estimates the timestamps of conditional writes. Any other difference shows that a write has not reached this cluster, and
+// that write may also have changed what CQL hides.
+func (m *reconciler) isExplained(ours, theirs *row.Row) bool {
+	explained := true
+	for _, col := range m.sc.columns() {
+		if m.sc.table.Counter || isList(col) {
+			continue
+		}
+		m.differences(col, ours, theirs, func(old, c *row.Cell) {
+			explained = explained && old != nil && c != nil && (m.decided || m.isEstimateOf(old.Timestamp, c.Timestamp))
+		})
+	}
+	return explained
 }
 
 // This method returns the mutations that make our row equal to the origin's row. CQL shows neither tombstones nor row markers, so the

@@ -23,9 +23,9 @@ type reconciler struct {
 	// row. The method readTombstones sets both fields.
 	stored *row.Row
 	cover  row.Deletion
-	// This flag postpones guesses. If it is set, reconciler.pull returns errLookAgain instead of writing a guessed tombstone or row
-	// marker.
-	patient bool
+	// If the flag "patient" is set, reconciler.pull returns errLookAgain instead of giving the table a flaw. The flag "decided" says that a
+	// conditional write has run on the row.
+	patient, decided bool
 }
 
 func (r *run) judgeOf(ctx context.Context, t *schema.Table) (judge, error) {
@@ -46,7 +46,7 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 		return 0, errChanged
 	}
 	defer r.copiers.leave()
-	m := &reconciler{passage: passage{r, record.Phase != metadata.Deciding}, sc: k.scope, now: r.now()}
+	m := &reconciler{passage: passage{r, record.Phase != metadata.Deciding}, sc: k.scope, decided: k.decided, now: r.now()}
 	var err error
 	if m.judge, err = r.judgeOf(ctx, k.table); err != nil {
 		return 0, err
@@ -59,6 +59,7 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 	if k.rows != nil {
 		return 0, r.compare(ctx, k.read(m.now), nil)
 	}
+	quiet := r.open.draining.Load() > 0
 	for reconciled := false; ; reconciled = true {
 		// This cluster's row is read first. By then, the origin has already received every cell of that row. So a cell that the origin
 		// lacks was deleted there.
@@ -88,10 +89,9 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 			return found, nil
 		}
 		if err = m.readTombstones(ctx); err == nil && m.originDecides {
-			// A write that is still on its way to this cluster also looks like a difference. To reconcile that difference, the node might
-			// have to guess a tombstone or a row marker, which makes the row inexact. A copy from snapshots is exact and should stay so.
-			// After such a copy, the row is therefore compared once more before any guess.
-			m.patient = record.Snapshots != nil && found != k.last && r.open.draining.Load() == 0 && !r.guesses.areMany()
+			// A write that is still on its way to this cluster also looks like a difference. So a table gets its flaw only if the same
+			// difference is found twice, or while no write is running.
+			m.patient = found != k.last && !quiet && r.record().Flaws[nameOf(k.table)]&flawCorrected == 0
 			err = m.pull(ctx, ours, theirs)
 		} else if err == nil {
 			err = m.push(ctx, ours, theirs)

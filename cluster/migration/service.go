@@ -44,6 +44,10 @@ type Service struct {
 	random func() uint64
 	dialer origin.Dialer
 	logins logins
+	// process is a random number other than 0, by which other nodes notice that this node has restarted.
+	process uint64
+	// The field "sent" counts the requests of this process's closed sessions with an origin. Only takePart uses it.
+	sent origin.Sent
 	// The field "current" is this node's state in the running migration. It is nil until the node has reached the origin and confirmed
 	// that it knows the newest phase. Until then, the field "starting" holds the last error.
 	current  atomic.Pointer[run]
@@ -51,6 +55,9 @@ type Service struct {
 	// The field "gate" counts the running requests of clients. The field "copiers" counts the running reconciliations and copies, which
 	// write the origin's rows to this cluster.
 	gate, copiers gate
+	// The two backlogs belong to the Service, because they must outlast a change of the login.
+	windows      backlog[*window]
+	pendingFlaws backlog[pendingFlaw]
 }
 
 // This type is this node's state in one migration. None of that state survives a restart.
@@ -60,6 +67,8 @@ type run struct {
 	originClock originClock
 	open        openKeys
 	guesses     guesses
+	// sentBefore counts the requests of this process's earlier sessions, so that a new login leaves no gap in the count of writes.
+	sentBefore origin.Sent
 	// The field "leaving" records that this node has agreed to switch back to the origin. The node agrees while clients' writes are
 	// paused, and stores here the version of the migration record at that moment.
 	leaving atomic.Uint64
@@ -91,6 +100,7 @@ func (t *trouble) get() error {
 // New returns a Service that already answers other nodes. It does nothing else until Run is called.
 func New(o Options) *Service {
 	s := &Service{o: o, node: localNode{o.Node.Backend(), o.Node.Hints}, port: o.Node.MigrationPort(), clock: o.Node.Clock(), random: rand.Uint64, logins: logins{fs: o.FS, dir: o.Dir}}
+	s.process = rand.Uint64() | 1
 	s.dial = func(hosts []string, login admin.OriginLogin) (source, error) { return s.connect(hosts, login) }
 	o.Node.MigrationPort().Serve(s.serve)
 	return s
@@ -178,6 +188,8 @@ func (s *Service) Run(ctx context.Context) {
 		},
 			func(ctx context.Context) { s.takePart(ctx, m) }, s.forgetLoginOnLeaving)
 		if !s.Active() {
+			s.windows.clear()
+			s.pendingFlaws.clear()
 			// forgetLogin logs its own error.
 			_ = s.forgetLogin()
 		}
@@ -205,13 +217,19 @@ func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
 		return
 	}
 	defer r.origin.Close()
+	r.sentBefore = s.sent
+	defer func() { s.sent = s.sent.Plus(r.origin.Sent()) }()
+	// The first conditional write needs the origin's time. After an error, watchClocks tries again.
+	brief, cancel := context.WithTimeout(ctx, time.Second)
+	_ = r.measureClocks(brief)
+	cancel()
 	// After a restart the node has forgotten which rows may differ, so it requests a new comparison of all rows in the metadata log. A
 	// successful commit also proves that the node knows the newest phase.
 	if !persist(ctx, &s.starting, func() error { return r.newPass(ctx, m.ID) }) {
 		return
 	}
 	s.gate.change(func() { s.current.Store(r) })
-	s.while(ctx, func(*metadata.State) bool { return true }, r.followPhases, r.closeKeys, r.watch, r.watchClocks, r.endLongHolds)
+	s.while(ctx, func(*metadata.State) bool { return true }, r.followPhases, r.closeKeys, r.watch, r.watchClocks, r.watchBacklogs, r.endLongHolds)
 	s.gate.change(func() { s.current.Store(nil) })
 	s.gate.awaitRequests(context.WithoutCancel(ctx))
 }

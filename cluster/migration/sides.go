@@ -76,6 +76,8 @@ type source interface {
 	Clocks(ctx context.Context) (earliest, latest time.Time, err error)
 	Counts(ctx context.Context) (origin.Counts, error)
 	Truncations(ctx context.Context) (map[schema.UUID]int64, error)
+	LeaveWitness(ctx context.Context, tag string) error
+	Unwritten(ctx context.Context, host schema.UUID) (map[string]bool, error)
 	Sent() origin.Sent
 	Close()
 }

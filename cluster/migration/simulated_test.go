@@ -88,7 +88,7 @@ func newMove(t *testing.T, seed uint64) *move {
 	}
 	first := metadata.Migration{
 		Version: 1, ID: schema.UUID{1}, Login: schema.UUID{1}, Phase: metadata.Mirroring, Keyspaces: []string{"k"}, IgnoreConditional: true,
-		Truncations: map[schema.UUID]int64{},
+		Truncations: map[schema.UUID]int64{}, Audited: true,
 	}
 	if !m.counted {
 		first.Ignored = []string{"all"}
@@ -272,7 +272,7 @@ func (m *move) decide(l *life, x exec.Statement) (applied bool) {
 		}
 		var missed error
 		here := func() error { missed = m.applyHere(l, x); return missed }
-		if x.Timestamp = to.EarliestBallot(); x.Timestamp == 0 {
+		if x.Timestamp = to.EarliestBallot(l.ctx); x.Timestamp == 0 {
 			here, missed = nil, errLost
 		}
 		w.Statements = []exec.Statement{x}
@@ -363,6 +363,7 @@ func (m *move) send(l *life) {
 			return
 		}
 	}
+	x.Flush = &admin.FlushCheck{}
 	_, _ = l.service.Step(l.ctx, admin.MigrationStep{Step: "sent", Sent: x}) // the operator sends again
 }
 

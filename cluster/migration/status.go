@@ -34,6 +34,9 @@ func (s *Service) nodeStatus() (n admin.MigrationNode) {
 		if n.OpenKeys, _, err = r.open.state(r.isChosen()); n.OpenKeys > 0 {
 			err = cmp.Or(err, s.checkHints())
 		}
+		if m.Phase == metadata.Verifying && r.open.hasSuspects() {
+			err = cmp.Or(s.checkHints(), errors.New("it compares the rows that differed once more"))
+		}
 		if skew := r.originClock.skew.get(); skew != nil {
 			err = &origin.Obstacle{Err: skew}
 		} else if err = cmp.Or(r.working.get(), err); !state.AtRest() {
@@ -53,6 +56,7 @@ func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationS
 	if m.Phase == metadata.NotMigrating {
 		return st, nil
 	}
+	st.Unproved = describeFlaws(m)
 	if c := m.Snapshots; c != nil && m.Phase == metadata.Copying {
 		st.Snapshot, st.Unsent = c.Tag, unsent(c)
 	}
@@ -131,7 +135,8 @@ func (r *run) checkOrigin(ctx context.Context, m *metadata.Migration) error {
 		err = fmt.Errorf("it has a new unsupported object (%s)", left[i])
 	}
 	if err != nil {
-		return fmt.Errorf("the origin's schema has changed: %w. Undo that there, or run helenus migrate abort and begin again", err)
+		return fmt.Errorf("the origin's schema has changed: %w. Undo that there. A DROP or a new field of a type cannot be undone: "+
+			"then point the clients at the origin, run helenus migrate abort --drop-keyspaces, and begin again", err)
 	}
 	return r.followTruncations(ctx)
 }

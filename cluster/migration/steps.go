@@ -22,6 +22,10 @@ const defaultRate = 24 << 20
 
 // Step carries out a command of the operator.
 func (s *Service) Step(ctx context.Context, a admin.MigrationStep) (res admin.MigrationResult, err error) {
+	if len(a.Tables) > 0 && !a.FromSnapshots {
+		return res, admin.Argument("--table needs --from-snapshots")
+	}
+	res.Audited = a.Step == "switch"
 	switch a.Step {
 	case "check":
 		_, res.Notes, err = s.check(ctx, &a)
@@ -194,7 +198,7 @@ func (s *Service) advance(ctx context.Context, a *admin.MigrationStep) ([]string
 	case a.Step == "finish" && a.Force:
 		return s.finishAlone(ctx, &m, a.AcceptInexact)
 	case a.Step == "copy" && a.FromSnapshots && err == nil:
-		return r.copyFromSnapshots(ctx)
+		return r.copyFromSnapshots(ctx, a.Tables)
 	case a.Step == "copy" && a.FromSnapshots:
 		return nil, err
 	case m.Phase == to || a.Step == "verify" && compares(&m):
@@ -255,7 +259,11 @@ func (r *run) changeSides(ctx context.Context, from, to metadata.MigrationPhase)
 	case err != nil && to == metadata.Deciding && !answers(ctx, r.origin):
 		err = fmt.Errorf("%w. If the origin is lost for good, helenus migrate finish --force serves the copy", err)
 	}
-	return append([]string{fmt.Sprintf("Writes were held for %d ms.", held.Milliseconds())}, unchecked(m, to)...), err
+	notes := append([]string{fmt.Sprintf("Writes were held for %d ms.", held.Milliseconds())}, unchecked(m, to)...)
+	if warning := describeInexact(r.record()); to == metadata.Deciding && warning != "" {
+		notes = append(notes, "Warning: "+warning+".")
+	}
+	return notes, err
 }
 
 // This function reports whether all nodes of the origin are responding.

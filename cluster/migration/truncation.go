@@ -138,7 +138,8 @@ func (r *run) emptyTables(ctx context.Context, state *metadata.State) {
 		return
 	}
 	persist(ctx, &r.working, func() error {
-		if _, err := r.askAll(ctx, question{Ask: askIdle}); err != nil {
+		nodes, err := r.askAll(ctx, question{Ask: askIdle})
+		if err != nil {
 			return err
 		}
 		// Wait before truncating, because a write that the origin received before its own truncation may still be on its way to this
@@ -148,7 +149,7 @@ func (r *run) emptyTables(ctx context.Context, state *metadata.State) {
 				return err
 			}
 		}
-		tables := sliceutil.Filter(tablesOf(state.Schema, m.Keyspaces), func(t *schema.Table) bool { return slices.Contains(m.Emptying, t.ID) })
+		tables := r.tablesWith(m, m.Emptying)
 		for _, t := range tables {
 			if err := ctx.Err(); err != nil {
 				return err
@@ -157,19 +158,38 @@ func (r *run) emptyTables(ctx context.Context, state *metadata.State) {
 				return fmt.Errorf("truncate %s: %w", nameOf(t), err)
 			}
 		}
-		_, err := r.update(ctx, m.ID, func(next *metadata.Migration) error {
-			if next.Pass != m.Pass {
-				return errChanged
-			}
-			next.Emptying, next.Pass, next.Guessed = nil, next.Pass+1, maps.Clone(next.Guessed)
-			for _, t := range tables {
-				delete(next.Guessed, nameOf(t))
-			}
-			if next.Snapshots != nil {
-				r.askForSnapshots(next)
-			}
-			return nil
-		})
-		return err
+		return r.endEmptying(ctx, m, tables, sliceutil.All(nodes, func(a answer) bool { return a.Run != 0 }))
 	})
+}
+
+// endEmptying records that the tables of m.Emptying are empty, and asks for snapshots if the copy needs them. The log entry that names the
+// snapshots also holds a census, so that every later write of another client is noticed. "auditing" says that all nodes record flaws.
+func (r *run) endEmptying(ctx context.Context, m *metadata.Migration, tables []*schema.Table, auditing bool) (err error) {
+	var tag string
+	if m.Snapshots != nil {
+		if tag, err = r.newTag(ctx); err != nil {
+			return err
+		}
+	}
+	edit := func(next *metadata.Migration, census *metadata.Census) error {
+		if next.Pass != m.Pass {
+			return errChanged
+		}
+		next.Emptying, next.Pass, next.Guessed, next.Flaws = nil, next.Pass+1, maps.Clone(next.Guessed), maps.Clone(next.Flaws)
+		for _, t := range tables {
+			delete(next.Guessed, nameOf(t))
+			delete(next.Flaws, nameOf(t))
+		}
+		if next.Snapshots != nil {
+			next.Audited = auditing && (next.Audited || len(tables) == len(tablesOf(r.node.Schema(), next.Keyspaces)))
+			next.Baseline = census
+			r.askForSnapshots(next, tag)
+		}
+		return nil
+	}
+	if m.Snapshots != nil && !ignoresAll(r.record()) {
+		return r.withCensus(ctx, m.Phase, edit)
+	}
+	_, err = r.update(ctx, m.ID, func(next *metadata.Migration) error { return edit(next, nil) })
+	return err
 }

@@ -59,8 +59,8 @@ func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *re
 	if err != nil {
 		return err
 	}
-	pace := r.pacer(ctx)
-	if reached == nil {
+	pace, isPass := r.pacer(ctx), reached != nil
+	if !isPass {
 		pace, reached = func(int, time.Duration) {}, func(*request.Position, int64) {}
 	}
 	here, err := r.scanHere(ctx, *rd)
@@ -76,12 +76,20 @@ func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *re
 	var reconciliations errgroup.Group
 	reconciliations.SetLimit(reconcilers / 2)
 	var rows int64
+	var signs metadata.Flaws
+	record := r.record()
 	err = eachPair(rd.Table, here, there, func(at *cursor, ours, theirs *row.Row) error {
+		if more := signsIn(record, at.at, ours, theirs); more&^signs != 0 {
+			if err := r.noteFlaws(ctx, rd.Table, more); err != nil {
+				return err
+			}
+			signs |= more
+		}
 		if !j.equal(at.at, ours, theirs) {
 			k := &openKey{scope: at.at.clone()}
 			reconciliations.Go(func() error {
 				if found, err := r.reconcileKey(ctx, k); found != 0 {
-					r.reopen(k.scope, reason{})
+					r.reopen(k.scope, reason{suspect: isPass})
 				} else if err != nil {
 					r.reopen(k.scope, reason{inFlight: inFlightTime})
 				}

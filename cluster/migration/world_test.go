@@ -55,6 +55,8 @@ type world struct {
 	// loss is the share of calls that fail, and lag the longest that a host's metadata are behind.
 	loss float64
 	lag  time.Duration
+	// punctual says that no call is slow by chance.
+	punctual bool
 
 	here, there *store
 	// tallies and truncations are what the origin tells of itself.
@@ -137,6 +139,9 @@ func (l *life) do(ctx context.Context, link int, label string, f func() error) e
 
 // delay is mostly short.
 func (w *world) delay() time.Duration {
+	if w.punctual {
+		return 0
+	}
 	if w.sim.Rand().IntN(50) == 0 {
 		return w.upTo(200 * time.Millisecond)
 	}
@@ -248,6 +253,7 @@ func (w *world) start(h *host) *life {
 	s.random = func() uint64 {
 		return rand.NewPCG(w.seed<<8+uint64(h.self.ID[0]), uint64(time.Since(w.began))).Uint64()
 	}
+	s.process = s.random() | 1
 	s.dial = func([]string, admin.OriginLogin) (source, error) {
 		err := cmp.Or(backoff.Sleep(l.ctx, w.dialTime), l.do(l.ctx, toOrigin, "dial", func() error { return nil }))
 		return &session{l: l, sent: origin.Sent{Writes: map[string]int64{}}}, err
@@ -393,6 +399,10 @@ func (s *session) ExactExpiry() bool { return true }
 func (s *session) UnstampedColumns(context.Context, *schema.Table) (map[schema.ColumnID]bool, error) {
 	return nil, nil
 }
+
+func (s *session) LeaveWitness(context.Context, string) error { return nil }
+
+func (s *session) Unwritten(context.Context, schema.UUID) (map[string]bool, error) { return nil, nil }
 
 func (s *session) Nodes() []*ring.Node {
 	return []*ring.Node{{ID: schema.UUID{99}, DC: "dc", Tokens: []token.Token{token.FromInt64(0)}}}

@@ -46,7 +46,7 @@ var allowedImports = map[string]string{
 	"cluster/instance/outside":           "",
 	"cluster/instance/rehearsal":         "",
 
-	"cmd/helenus/internal/backup": "cmd/helenus/internal/objectstore " +
+	"cmd/helenus/internal/backup": "storage/folder cmd/helenus/internal/objectstore " +
 		"cluster cluster/admin cluster/foreign cluster/ring cluster/system cmd/helenus/internal/progressbar cmd/helenus/nodetool " +
 		"cql/schema cql/token storage/folder storage/merge storage/row storage/sstable storage/vfs storage/crypt",
 	"cmd/helenus/nodetool":             "cluster/admin cmd/helenus/internal/progressbar cql cql/audit cql/certs cql/guardrail internal/textfile cql/types",
@@ -64,7 +64,7 @@ var allowedImports = map[string]string{
 	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema internal/textfile storage storage/commitlog " +
 		"cluster/instance/keysource cluster/instance/sinks cluster/instance/outside",
 	"cluster/instance/sinks": "cluster/feed cluster/feed/envelope cluster/instance/secret cql/certs",
-	"cluster/migration": "cluster cluster/admin cluster/foreign cluster/internal/origin cluster/metadata cluster/ring cql cql/schema cql/token " +
+	"cluster/migration": "storage/snapshot cluster cluster/admin cluster/foreign cluster/internal/origin cluster/metadata cluster/ring cql cql/schema cql/token " +
 		"cql/types parser planner planner/exec storage/merge storage/request storage/row storage/vfs",
 	"cluster/internal/origin": "cluster/admin cluster/ring cql cql/schema internal/socket cql/token cql/types planner planner/exec storage/request " +
 		"storage/row",
@@ -81,7 +81,7 @@ var allowedImports = map[string]string{
 	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/internal/coordinator cluster/messaging cluster/metadata cluster/ring cql internal/redact " +
 		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
 	"cluster/feed/envelope": "cql/schema cql/types storage/request storage/row",
-	"cluster/foreign": "cluster/ring cluster/system cql/schema cql/token cql/types storage/commitlog storage/folder storage/offline " +
+	"cluster/foreign": "storage/snapshot cluster/ring cluster/system cql/schema cql/token cql/types storage/commitlog storage/folder storage/offline " +
 		"storage/sstable storage/transfer storage/vfs",
 	"cluster/instance/keysource": "cluster/instance/outside cluster/instance/secret cql/certs storage/crypt",
 	"cluster/instance/secret":    "cluster/instance/outside internal/textfile",

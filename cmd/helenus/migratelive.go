@@ -85,6 +85,7 @@ func liveCommand(name, short, done string) *cobra.Command {
 		flags.BoolVar(&f.detach, "detach", false, "do not wait for the end")
 		if name == "copy" {
 			flags.BoolVar(&f.step.FromSnapshots, "from-snapshots", false, "copy the origin's SSTables, which is exact, and print the commands for its nodes")
+			flags.StringSliceVar(&f.step.Tables, "table", nil, "with --from-snapshots: copy these tables again, as KEYSPACE.TABLE (default: the inexact ones, or else all)")
 		}
 	case "finish":
 		flags.BoolVar(&f.step.Force, "force", false, "do not ask the origin or compare with it; before the switch, only if the origin is lost")
@@ -96,7 +97,7 @@ func liveCommand(name, short, done string) *cobra.Command {
 	if !slices.Contains([]string{"check", "abort", "status"}, name) {
 		flags.StringSliceVar(&f.step.Ignore, "ignore-client", nil, "addresses or roles of the origin's clients that need not move, or all")
 		flags.BoolVar(&f.step.IgnoreConditional, "ignore-conditional", false, "confirm that no other client sends conditional writes for these keyspaces to the origin")
-		flags.BoolVar(&f.step.AcceptInexact, "accept-inexact", false, "confirm that rows which have come by CQL may lack the origin's tombstones and row markers")
+		flags.BoolVar(&f.step.AcceptInexact, "accept-inexact", false, "confirm that the copy may lack the origin's tombstones and row markers")
 	}
 	if slices.Contains([]string{"verify", "switch", "back", "finish"}, name) {
 		flags.StringVar(&f.step.Keep, "keep", "", "the side whose lists and counters stay where they differ after the switch: helenus, or origin with back")
@@ -167,6 +168,9 @@ func (f *liveFlags) run(ctx context.Context, c *nodetool.Client, out io.Writer, 
 	var res admin.MigrationResult
 	if err := c.Call(ctx, admin.MigrationStepVerb.Name, f.step, &res); err != nil {
 		return err
+	}
+	if f.step.Step == "switch" && !res.Audited {
+		res.Notes = append(res.Notes, "Warning: the node runs an older version, which cannot tell whether the copy is exact.")
 	}
 	if f.step.FromSnapshots {
 		last := len(res.Notes) - 1

@@ -78,6 +78,7 @@ func (f *sendFlags) send(ctx context.Context, c *backup.Cluster, dirs []string, 
 	defer bar.Close()
 	o := backup.RestoreOptions{Jobs: f.jobs, TempDir: f.tempDir, Report: &backup.Report{Out: bar}}
 	if err := backup.Send(ctx, c, shipment, found, o, func() (bool, error) {
+		shipment.Altered = nil // The node does not need the definitions back, and limits the size of a request.
 		err := step(admin.MigrationStep{Step: "sent", Sent: shipment})
 		return res.Complete, err
 	}); err != nil {

@@ -51,21 +51,25 @@ func awaitNodes(ctx context.Context, c *nodetool.Client, out io.Writer, step str
 			return errors.New("the migration has ended")
 		}
 		if step == "verify" && st.Phase == "copy" {
-			return errors.New("the origin has truncated a table, which must be copied again: run helenus migrate copy --from-snapshots")
+			return errors.New("a table must be copied again, for example because the origin has truncated it: run helenus migrate copy --from-snapshots")
 		}
 		if sliceutil.All(st.Nodes, func(n admin.MigrationNode) bool { return n.Done == 1 && n.Problem == "" }) {
 			bar.Close()
 			return printMigration(out, &st)
 		}
 		var done, total int64
+		var stuck []error
 		for _, n := range st.Nodes {
 			if n.Done == 1 && migration.IsDispute(n.Problem) {
 				return errors.New(nodetool.Printable(n.Problem))
 			}
 			if n.Stuck {
-				return errors.New(nodetool.Printable(fmt.Sprintf("node %s cannot go on: %s", n.Address, n.Problem)))
+				stuck = append(stuck, errors.New(nodetool.Printable(fmt.Sprintf("node %s cannot go on: %s", n.Address, n.Problem))))
 			}
 			done, total = done+n.Rows, total+int64(float64(n.Rows)/max(n.Done, 1e-6))
+		}
+		if len(stuck) > 0 {
+			return errors.Join(stuck...)
 		}
 		bar.Set(done, total)
 		if lines := waits(&st); !slices.Equal(lines, told) {
@@ -101,7 +105,7 @@ func printMigration(out io.Writer, st *admin.MigrationStatus) error {
 	if len(st.Inexact) > 0 {
 		fmt.Fprintln(w, nodetool.Printable("Rows that have come by CQL, and may be inexact: "+migration.DescribeGuesses(st.Inexact)))
 	}
-	for _, line := range waits(st) {
+	for _, line := range append(sliceutil.Map(st.Unproved, nodetool.Printable), waits(st)...) {
 		fmt.Fprintln(w, line)
 	}
 	return w.Flush()

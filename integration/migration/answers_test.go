@@ -108,12 +108,21 @@ func hiddenStateByCQL(t *testing.T) {
 	}
 }
 
-// inexactNeedsWord checks that the switch names the rows that have come by CQL, and that snapshots are a way out.
+// inexactNeedsWord checks that the switch names the rows that have come by CQL, and that snapshots are a way out, also after a
+// schema change that was undone and after a snapshot without a flush.
 func inexactNeedsWord(t *testing.T) {
 	p := newPair(t, nil, "CREATE TABLE shop.t (k int PRIMARY KEY, v int)", "INSERT INTO shop.t (k, v) VALUES (1, 1)", "INSERT INTO shop.t (k) VALUES (2)")
 	p.steps("mirror", "copy", "verify")
 	refused(t, p.to, "2 in shop.t", "switch")
 	awaitStatus(t, p.to, `"inexact":\{"shop.t":2\}`, true)
+	run(t, p.there, "ALTER TABLE shop.t ADD extra int", "UPDATE shop.t SET extra = 1 WHERE k = 1")
+	nodetool(t, p.from, 0, "flush")
+	awaitRefusal(t, p.to, "Undo that there", "switch")
+	run(t, p.there, "ALTER TABLE shop.t DROP extra")
+	tag := snapshotTag.FindStringSubmatch(insist(t, p.to, "copy", "--from-snapshots"))[1]
+	nodetool(t, p.from, 0, "snapshot", "-t", tag, "--skip-flush")
+	refused(t, p.to, "without --skip-flush", "send", p.from.Dir(0)+"/data")
+	nodetool(t, p.from, 0, "clearsnapshot", "-t", tag)
 	p.sendSnapshots()
 	p.steps("verify", "switch", "finish")
 	expectEqual(t, "at the end", p.there, p.here, "SELECT * FROM shop.t")

@@ -24,8 +24,8 @@ type Mirror interface {
 	// that currently answers the clients gets the write first. For a conditional write, the callback also fills in w.Statements.
 	Write(ctx context.Context, w *Mirrored, here func() error) error
 	// EarliestBallot returns a lower bound for the timestamp of the next conditional write in the cluster being migrated from. It returns
-	// 0 if no bound is known.
-	EarliestBallot() int64
+	// 0 if no bound is known. It waits a few milliseconds, so that the bound is later than the timestamps of the writes that have ended.
+	EarliestBallot(ctx context.Context) int64
 	// Decide runs a conditional write at the origin (the cluster being migrated from) and returns the origin's result. If the origin has
 	// applied the write, Decide calls the callback "here" to apply the write in this cluster too. The callback may be nil.
 	Decide(ctx context.Context, w *Mirrored, here func() error) (columns []string, rows [][][]byte, err error)
@@ -282,7 +282,7 @@ func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, s
 // It also applies the write in this cluster, with a timestamp just before the origin's timestamp. The migration later compares both
 // clusters, but that comparison could miss the write. It reads through CQL, which shows neither deletions nor row markers.
 func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink Sink) error {
-	ballot := to.EarliestBallot()
+	ballot := to.EarliestBallot(ctx)
 	c.st.again(c.env, ballot)
 	for _, s := range c.statements {
 		c.st.env = s.env

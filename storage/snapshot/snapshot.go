@@ -71,7 +71,13 @@ type Manifest struct {
 	Created   *time.Time `json:"created_at"`
 	Expires   *time.Time `json:"expires_at"`
 	Ephemeral bool       `json:"ephemeral"`
+	// Flushed says whether the memtables were flushed for the snapshot. Cassandra lacks this field, so it is written only into the snapshots
+	// from which another cluster migrates this node's data.
+	Flushed *bool `json:"flushed,omitempty"`
 }
+
+// MigrationTagPrefix begins the tags that a live migration chooses for the snapshots of its origin.
+const MigrationTagPrefix = "helenus-"
 
 // ErrExists is wrapped by the error for a tag that is already used.
 var ErrExists = errors.New("the snapshot exists")
@@ -222,6 +228,9 @@ func (sn *Keeper) makeSnapshot(ctx context.Context, dir string, o Options, t *sc
 	}
 	created := o.Now.UTC().Truncate(time.Millisecond)
 	m.Created = &created
+	if strings.HasPrefix(path.Base(dir), MigrationTagPrefix) {
+		m.Flushed = new(!o.SkipFlush)
+	}
 	if !o.Expires.IsZero() {
 		expires := o.Expires.UTC().Truncate(time.Millisecond)
 		m.Expires = &expires

@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"slices"
 	"sync"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cql"
@@ -101,6 +102,16 @@ type Sent struct {
 	Writes map[string]int64 `json:"writes,omitempty"`
 	// Rounds counts the conditional writes and SERIAL reads.
 	Rounds int64 `json:"rounds"`
+}
+
+// Plus returns the sums of the counts of two sessions.
+func (s Sent) Plus(other Sent) Sent {
+	sum := Sent{Begun: s.Begun + other.Begun, Ended: s.Ended + other.Ended, Rounds: s.Rounds + other.Rounds, Writes: map[string]int64{}}
+	maps.Copy(sum.Writes, s.Writes)
+	for name, n := range other.Writes {
+		sum.Writes[name] += n
+	}
+	return sum
 }
 
 // Sent returns the counts of the requests that this session has sent so far.

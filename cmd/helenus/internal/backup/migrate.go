@@ -117,16 +117,19 @@ func listFolder(dir string, t *schema.Table, check func(*sstable.Reader) error) 
 		}
 		r, err := sstable.Open(vfs.OS{}, dir, d, sstable.OpenOptions{Table: t})
 		var size int64
+		var content string
 		if err == nil {
 			size, err = r.Size()
-			err = errors.Join(err, check(r))
+			if err = errors.Join(err, check(r)); err == nil {
+				content, err = r.Identity()
+			}
 			r.Close()
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path.Join(dir, d.String()), err)
 		}
 		out = append(out, SSTable{dir: dir, SSTable: admin.SSTable{
-			Keyspace: t.Keyspace, Table: t.Name, TableID: t.ID, Name: d.String(), Sizes: map[string]int64{"all": size},
+			Keyspace: t.Keyspace, Table: t.Name, TableID: t.ID, Name: d.String(), Fingerprint: content, Sizes: map[string]int64{"all": size},
 		}})
 	}
 	return out, err

@@ -1,7 +1,9 @@
 package backup
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +17,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/foreign"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -30,12 +34,17 @@ func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node
 	if err := r.readSchema(ctx); err != nil {
 		return err
 	}
+	altered, err := decodeTables(x.Altered)
+	if err != nil {
+		return err
+	}
 	sstables := make([][]*SSTable, len(x.Tables))
 	for i, id := range x.Tables {
 		t := r.current.ByID.At(id)
 		if t == nil {
 			return errors.New("the migration has been aborted")
 		}
+		t = cmp.Or(altered[id], t)
 		if r.tables = append(r.tables, t); len(x.Spans[t.Keyspace]) == 0 {
 			continue
 		}
@@ -43,10 +52,14 @@ func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node
 			return fmt.Errorf("table %s.%s: %w\nNothing was sent", t.Keyspace, t.Name, err)
 		}
 	}
+	if err := r.checkFlushed(ctx, from, x); err != nil {
+		return fmt.Errorf("%w\nNothing was sent", err)
+	}
 	for i, t := range r.tables {
 		if len(sstables[i]) == 0 {
 			continue
 		}
+		m.ID = jobOf(x, sstables[i])
 		if err := r.restoreTable(ctx, t, sstables[i]); err != nil {
 			return fmt.Errorf("table %s.%s: %w\nThe same command continues", t.Keyspace, t.Name, err)
 		}
@@ -60,13 +73,62 @@ func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node
 	return err
 }
 
+// jobOf returns the name under which the nodes keep their receipts for the SSTables of one table. The name depends on the content, because
+// a snapshot that was taken again has the same tag but other files.
+func jobOf(x *admin.Shipment, sstables []*SSTable) string {
+	h := sha256.New()
+	for _, s := range sstables {
+		fmt.Fprintln(h, s.Name, s.Fingerprint)
+	}
+	return fmt.Sprintf("%s-%x", x.Job, h.Sum(nil)[:12])
+}
+
+// decodeTables decodes admin.Shipment.Altered, and returns the tables by their ids.
+func decodeTables(encoded [][]byte) (map[schema.UUID]*schema.Table, error) {
+	tables := map[schema.UUID]*schema.Table{}
+	for _, b := range encoded {
+		change, err := schema.DecodeChange(b)
+		put, ok := change.(*schema.PutTable)
+		if err != nil || !ok {
+			return nil, cmp.Or(err, errors.New("the node has sent something else than the definition of a table"))
+		}
+		tables[put.Table.ID] = put.Table
+	}
+	return tables, nil
+}
+
+// checkFlushed removes from x.Flush the tables whose memtables were flushed for the snapshot. If tables remain, it returns an error, so
+// that the operator learns of a bad snapshot before its files are sent.
+func (r *restorer) checkFlushed(ctx context.Context, from *foreign.Node, x *admin.Shipment) error {
+	if x.Flush == nil {
+		r.Report.printf("Warning: an older version has named this snapshot, so nothing checks that it was taken without --skip-flush")
+		return nil
+	}
+	flushed, err := from.Flushed(ctx, x.Tag)
+	unproved := sliceutil.Filter(r.tables, func(t *schema.Table) bool {
+		return slices.Contains(x.Flush.Unproved, t.ID) && !slices.ContainsFunc(flushed, func(f folder.Listed) bool { return isFolderOf(f, t) })
+	})
+	x.Flush.Unproved = sliceutil.Map(unproved, func(t *schema.Table) schema.UUID { return t.ID })
+	if err != nil || len(unproved) == 0 || x.Flush.Optional {
+		return err
+	}
+	return fmt.Errorf("the snapshot of %s.%s may lack the latest writes, because nothing shows that the memtables were flushed for it. "+
+		"Take it again, of all keyspaces and without --skip-flush, and repeat this command:\n"+
+		"    nodetool clearsnapshot -t %s\n    nodetool snapshot -t %[3]s", unproved[0].Keyspace, unproved[0].Name, x.Tag)
+}
+
+// isFolderOf reports whether a folder belongs to the table t. A folder from before Cassandra 2.1 has no id, and is known by its name.
+func isFolderOf(f folder.Listed, t *schema.Table) bool {
+	return f.ID == t.ID || f.ID == schema.UUID{} && f.Keyspace == t.Keyspace && f.Table == t.Name
+}
+
 // listSnapshot returns the SSTables of table t in a Cassandra node's snapshot. It fails if the snapshot's manifest.json lists an SSTable
 // that is missing. Cassandra writes manifest.json last, and the list covers all of the node's data directories.
 func (r *restorer) listSnapshot(from *foreign.Node, x *admin.Shipment, t *schema.Table) (out []*SSTable, err error) {
 	var listed []string
 	hasManifest := false
 	for _, f := range from.Folders {
-		if f.ID != t.ID && (f.ID != schema.UUID{} || f.Keyspace != t.Keyspace || f.Table != t.Name) { // a folder from before 2.1 has no id
+		if !isFolderOf(f, t) {
 			continue
 		}
 		var manifest struct{ Files []string }

@@ -1,0 +1,35 @@
+package foreign
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/storage/folder"
+)
+
+// TestFlushedByTimeOfFiles gives one table an SSTable of various ages. Its evidence must hold for the other table of the same command only.
+func TestFlushedByTimeOfFiles(t *testing.T) {
+	began := time.Unix(1_700_000_000, 0)
+	for written, want := range map[time.Duration]int{-time.Second: 0, time.Second: 2, time.Hour: 0} {
+		var n Node
+		for i, created := range []time.Time{began, began, began.Add(time.Minute)} {
+			dir := filepath.ToSlash(t.TempDir()) + "/tag"
+			manifest := fmt.Appendf(nil, `{"files": ["nb-1-big-Data.db"], "created_at": %q}`, created.Format(time.RFC3339))
+			if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(dir+"/manifest.json", manifest, 0o600)); err != nil {
+				t.Fatal(err)
+			}
+			n.Folders = append(n.Folders, folder.Listed{Keyspace: "k", Table: fmt.Sprint(i), Dir: dir})
+		}
+		data := n.Folders[1].Dir + "/nb-1-big-Data.db"
+		if err := errors.Join(os.WriteFile(data, nil, 0o600), os.Chtimes(data, began, began.Add(written))); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := n.Flushed(t.Context(), "tag"); err != nil || len(got) != want {
+			t.Errorf("an SSTable from %v after the command proves %d tables, want %d: %v", written, len(got), want, err)
+		}
+	}
+}
