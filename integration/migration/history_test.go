@@ -5,6 +5,7 @@ package migration
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 )
 
@@ -23,6 +24,9 @@ const (
 	keysOfHistory  = 10
 )
 
+// rowsOfPartition bounds the clustering keys of things. Those from 4 on are for bursts.
+const rowsOfPartition = 30
+
 // stage is how far the move has come.
 type stage int
 
@@ -37,7 +41,7 @@ const (
 type write struct {
 	text   string
 	values []any
-	// timestamp is in microseconds, and now is the second from which TTLs count.
+	// timestamp is in microseconds, or 0 for the time at which the write is sent. now is the second from which TTLs count.
 	timestamp, now int64
 	conditional    bool
 }
@@ -80,6 +84,9 @@ func (h *history) next() []write {
 	now := time.Now()
 	if h.IntN(6) == 0 {
 		return h.count(now)
+	}
+	if h.IntN(10) == 0 {
+		return h.burst(now)
 	}
 	k, c, n, e := h.IntN(conditionalKey+1), h.IntN(4), h.IntN(1000), h.IntN(3)
 	w := write{timestamp: h.timeFor(k), now: now.Unix()}
@@ -159,6 +166,25 @@ func (h *history) next() []write {
 		return is("INSERT INTO $follows (k, c) VALUES (?, ?) USING TTL ?", k, c, ttl)
 	}
 	return is("DELETE FROM $follows WHERE k = ? AND c = ?", k, c)
+}
+
+// burst draws plain and conditional writes to one row, which are sent without a pause. Their order decides whether the row has a marker.
+func (h *history) burst(now time.Time) (out []write) {
+	const where = " WHERE k = ? AND c = ?"
+	texts := []string{
+		"DELETE FROM $things" + where, "DELETE FROM $things" + where + " IF EXISTS", "INSERT INTO $things (k, c) VALUES (?, ?) IF NOT EXISTS",
+		"INSERT INTO $things (k, c) VALUES (?, ?) IF NOT EXISTS USING TTL 3000", "INSERT INTO $things (k, c) VALUES (?, ?)",
+		"UPDATE $things SET v = 2" + where + " IF EXISTS", "UPDATE $things SET v = 1" + where,
+	}
+	// The deletion at the start removes what a copy by CQL has guessed. The cell at the end hides the marker from the comparison.
+	drawn, c := []int{0}, 4+h.IntN(rowsOfPartition-4)
+	for range 1 + h.IntN(3) {
+		drawn = append(drawn, h.IntN(len(texts)-1))
+	}
+	for _, i := range append(drawn, len(texts)-1) {
+		out = append(out, write{text: texts[i], values: []any{h.base + conditionalKey, c}, now: now.Unix(), conditional: strings.Contains(texts[i], " IF ")})
+	}
+	return out
 }
 
 // count draws an increment or a reset. What Cassandra makes of an increment after a deletion depends on its caches and flushes. So that

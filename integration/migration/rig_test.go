@@ -70,10 +70,14 @@ func newOriginOf(t testing.TB, nodes int) originRing {
 	return o
 }
 
+// nodetool runs Cassandra's nodetool against a node of Cassandra.
+func (o originRing) nodetool(t testing.TB, i int, args ...string) {
+	o.judge(t, i, append([]string{"java", "-XX:TieredStopAtLevel=1", "org.apache.cassandra.tools.NodeTool", "-p", o.judge(t, i, "jmx")}, args...)...)
+}
+
 // snapshot takes a snapshot of keyspaces on a node of Cassandra, with the tables that say which node it is.
 func (o originRing) snapshot(t testing.TB, i int, tag string, keyspaces ...string) {
-	nodetool := []string{"java", "-XX:TieredStopAtLevel=1", "org.apache.cassandra.tools.NodeTool", "-p", o.judge(t, i, "jmx")}
-	o.judge(t, i, slices.Concat(nodetool, []string{"snapshot", "-t", tag, "system"}, keyspaces)...)
+	o.nodetool(t, i, append([]string{"snapshot", "-t", tag, "system"}, keyspaces...)...)
 }
 
 func (o originRing) judge(t testing.TB, i int, args ...string) string {

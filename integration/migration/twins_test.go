@@ -13,13 +13,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/integration/start"
-	"golang.org/x/sync/errgroup"
 )
 
-// Up to seedsAtOnce histories share one migration. They are spread over tableSets sets of tables, in which each has its own partitions.
+// Each copy from snapshots has one history and its own mistakes. Up to seedsAtOnce histories share one copy by CQL.
+// They are spread over tableSets sets of tables, in which each has its own partitions.
 const seedsAtOnce, tableSets = 50, 10
 
 var twinNames = []string{"alone", "moved"}
@@ -33,6 +35,9 @@ type twins struct {
 	there, clients *gocql.Session
 	histories      []*history
 	byCQL          bool
+	// mistakes holds what the operator has yet to do wrong. spoiled says that a mistake may have made the current copy inexact.
+	mistakes map[mistake]bool
+	spoiled  bool
 }
 
 // TestTwins checks that a move changes no answer, and no effect of a later write. MIGRATE_SEEDS is the number of histories, and
@@ -47,17 +52,11 @@ func TestTwins(t *testing.T) {
 	}
 	origin := newOriginOf(t, 1)
 	there := connect(t, origin.Ring, observing)
-	for _, ks := range twinNames {
-		run(t, there, keyspace(ks, 1))
-		for i := range min(seeds, tableSets) {
-			for name, columns := range twinTables {
-				run(t, there, fmt.Sprintf("CREATE TABLE IF NOT EXISTS %s.s%d_%s %s", ks, i, name, columns))
-			}
-		}
-	}
+	run(t, there, "DROP KEYSPACE IF EXISTS moved")
 	for _, way := range []string{"snapshots", "cql"} {
-		for from := first; from < first+seeds; from += seedsAtOnce {
-			n := min(seedsAtOnce, first+seeds-from)
+		atOnce := map[string]uint64{"snapshots": 1, "cql": seedsAtOnce}[way]
+		for from := first; from < first+seeds; from += atOnce {
+			n := min(atOnce, first+seeds-from)
 			t.Run(fmt.Sprintf("%s/%d-%d", way, from, from+n-1), func(t *testing.T) {
 				w := &twins{T: t, origin: origin, to: newRing(t, 2, "HELENUS_NUM_TOKENS=2"), there: there, clients: there, byCQL: way == "cql"}
 				for i := range n {
@@ -74,7 +73,10 @@ func (w *twins) sets() int { return min(len(w.histories), tableSets) }
 
 func (w *twins) move() {
 	for i := range w.sets() {
-		for name := range twinTables {
+		for name, columns := range twinTables {
+			for _, ks := range twinNames {
+				run(w, w.there, keyspace(ks, 1), tableOf("CREATE TABLE IF NOT EXISTS $"+name+columns, ks, i))
+			}
 			w.truncate(i, name, w.there)
 		}
 	}
@@ -86,8 +88,15 @@ func (w *twins) move() {
 	w.clients = connect(w, w.to)
 	w.play(mirrored, 15)
 	w.truncateSome(w.there)
+	w.drawMistakes()
+	w.errBeforeCopy()
 	w.copy()
-	insist(w, w.to, "verify")
+	w.errAfterCopy()
+	w.followAdvice("verify")
+	if w.makes(needlessCopy) {
+		w.copy("--table", "moved.s0_things")
+		w.followAdvice("verify")
+	}
 	w.play(mirrored, 15)
 	if w.truncateSome(w.there) {
 		w.play(mirrored, 5)
@@ -95,14 +104,15 @@ func (w *twins) move() {
 		if !w.byCQL {
 			w.copy()
 		}
-		insist(w, w.to, "verify")
+		w.followAdvice("verify")
 	}
 	w.play(mirrored, 15)
 	if w.byCQL {
 		awaitRefusal(w, w.to, "--accept-inexact", "switch")
 		migrate(w, w.to, "verify", "--accept-inexact")
 	}
-	w.turn("switch")
+	w.followAdvice("switch")
+	w.compare("after the switch", false)
 	w.play(afterSwitch, 20)
 	w.turn("back", "--keep", "helenus")
 	w.play(afterSwitch, 10)
@@ -117,21 +127,39 @@ func (w *twins) move() {
 	if !w.byCQL {
 		w.pageInTurn()
 	}
+	w.deleteCells()
+	w.compare("after all cells are deleted", true)
+}
+
+// deleteCells leaves only the row markers of things, so that a query shows them.
+func (w *twins) deleteCells() {
+	var rows []int
+	for c := range rowsOfPartition {
+		rows = append(rows, c)
+	}
+	for i, h := range w.histories {
+		for k := range conditionalKey + 1 {
+			must(w, w.send(i%tableSets, write{
+				text: "DELETE v, w, l, z, m FROM $things WHERE k = ? AND c IN ?", values: []any{h.base + k, rows},
+				timestamp: time.Now().Add(3 * time.Hour).UnixMicro(), now: time.Now().Unix(),
+			}))
+		}
+	}
 }
 
 // copy brings the rows while the histories go on.
-func (w *twins) copy() {
+func (w *twins) copy(options ...string) {
 	if w.byCQL {
 		insist(w, w.to, "copy", "--detach")
 		w.play(mirrored, 10)
 		insist(w, w.to, "copy")
 		return
 	}
-	tag := snapshotTag.FindStringSubmatch(insist(w, w.to, "copy", "--from-snapshots"))[1]
+	tag := snapshotTag.FindStringSubmatch(insist(w, w.to, append([]string{"copy", "--from-snapshots"}, options...)...))[1]
 	w.play(mirrored, 5)
-	w.origin.snapshot(w, 0, tag, twinNames...) // its flush can change what a counter does after a deletion
+	w.snapshot(tag)
 	w.play(mirrored, 5)
-	migrate(w, w.to, "send", w.origin.judge(w, 0, "data"))
+	w.followAdvice("send", w.origin.judge(w, 0, "data"))
 }
 
 // turn takes a step that must change no answer.
@@ -168,11 +196,7 @@ func (w *twins) play(at stage, writes int) {
 		h.stage = at
 		g.Go(func() (err error) {
 			for n := 0; n < writes && err == nil; n++ {
-				for _, x := range h.next() {
-					if err = cmp.Or(err, w.send(i%tableSets, &x)); os.Getenv("MIGRATE_LOG") != "" {
-						w.Logf("seed %d, stage %d, at %d: %s %.80s", h.seed, at, x.timestamp, x.text, fmt.Sprint(x.values))
-					}
-				}
+				err = w.send(i%tableSets, h.next()...)
 			}
 			return err
 		})
@@ -180,17 +204,30 @@ func (w *twins) play(at stage, writes int) {
 	must(w, g.Wait())
 }
 
-// send gives a write to both twins. A conditional one must have the same result.
-func (w *twins) send(set int, x *write) (err error) {
-	var results [2][][]string
+// send gives writes first to one twin and then to the other. Conditional ones must have the same results.
+func (w *twins) send(set int, writes ...write) error {
+	var applied [2][]string
 	for j, s := range []*gocql.Session{w.there, w.clients} {
-		q := s.Query(tableOf(x.text, twinNames[j], set), x.values...).WithTimestamp(x.timestamp).WithNowInSeconds(int(x.now))
-		if results[j], err = rowsOf(q.NoSkipMetadata()); err != nil {
-			return fmt.Errorf("%s: %w", x.text, err)
+		for _, x := range writes {
+			// Cassandra rounds a ballot down to a millisecond, so by chance it could lose to the write before. Helenus gets no such pause.
+			if x.conditional && s == w.there {
+				time.Sleep(2 * time.Millisecond)
+			}
+			text := tableOf(x.text, twinNames[j], set)
+			if x.timestamp = cmp.Or(x.timestamp, time.Now().UnixMicro()); os.Getenv("MIGRATE_LOG") != "" {
+				w.Logf("at %d: %s %.80s", x.timestamp, text, fmt.Sprint(x.values))
+			}
+			rows, err := rowsOf(s.Query(text, x.values...).WithTimestamp(x.timestamp).WithNowInSeconds(int(x.now)).NoSkipMetadata())
+			if err != nil {
+				return fmt.Errorf("%s: %w", text, err)
+			}
+			if x.conditional {
+				applied[j] = append(applied[j], rows[0][0])
+			}
 		}
 	}
-	if x.conditional && results[0][0][0] != results[1][0][0] {
-		return fmt.Errorf("tables %d: %s %v: %v when left alone, %v when moved", set, x.text, x.values, results[0], results[1])
+	if !slices.Equal(applied[0], applied[1]) {
+		return fmt.Errorf("tables %d: %v: %v when left alone, %v when moved", set, writes, applied[0], applied[1])
 	}
 	return nil
 }
