@@ -19,8 +19,11 @@ KUBE      ?= .cache/kube/bin
 OLDER         ?= cf1b80d
 EARLIER_CHART ?= eac56afa
 
+# make versions runs this build beside each of these earlier releases.
+RELEASED ?= eac56afa 11f918d7
+
 NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate model indexes powercuts sweep abuse multiply \
-	clients tutorial sstables encryption stores feeds medusa migrate
+	clients tutorial sstables encryption stores feeds medusa migrate versions
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
 GOTEST ?= $(GO) test
@@ -121,7 +124,7 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 	TEST_TIER=2 $(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
 
 ##@ Long campaigns of generated cases
-.PHONY: fuzz model indexes powercuts sweep simulate simulate-large simulate-migration badweek planted abuse multiply
+.PHONY: fuzz model indexes powercuts sweep simulate simulate-large simulate-migration badweek versions planted abuse multiply
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
@@ -154,6 +157,13 @@ simulate-migration: ## a live migration in the simulator, SEEDS (2000) runs
 badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks of operators' work, wrong clocks, bad disks and power cuts, and an upgrade from commit OLDER (needs git)
 	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -upgrade
 	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -seeds $(WEEKS) $(WEEKFLAGS)
+
+versions: build $(RELEASED:%=.cache/helenus-%) ## the manual of each commit in RELEASED against this build, and the tools of each version against the nodes of the other (needs Linux and git)
+	@code=0; for commit in $(RELEASED); do \
+		echo "release $$commit"; mkdir -p .cache/manual-$$commit && git archive $$commit README.md docs | tar -x -C .cache/manual-$$commit && \
+		HELENUS_BIN=$(CURDIR)/$(BIN) EARLIER_BIN=$(CURDIR)/.cache/helenus-$$commit EARLIER_MANUAL=$(CURDIR)/.cache/manual-$$commit \
+		$(GO) -C integration test -tags outside ./pages -run TestVersions -count=1 -timeout 60m -v || code=1; \
+	done; exit $$code
 
 .cache/helenus-%:
 	mkdir -p .cache/source-$* && git archive $* | tar -x -C .cache/source-$*
@@ -193,7 +203,7 @@ migrate: build ## four nodes of Cassandra, one of them stale, move into three of
 migrate-live: build ## three running nodes of Cassandra ORIGIN (5.0.6) move into three of Helenus under load and crashes, MOVES (10) times (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(MOVES) $(GO) test ./migration -run 'TestLive|TestForeignWrites' -count=1 -timeout 0 -v
 
-migrate-twins: build ## TWINS (50) random histories on a Cassandra that is left alone and on one that is moved, from snapshots and by CQL (needs Java and Maven)
+migrate-twins: build ## TWINS (50) random histories on a Cassandra that is left alone and on one that is moved, by CQL and from snapshots with an operator's mistakes (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(or $(TWINS),50) $(GO) test -tags outside ./migration -run TestTwins -count=1 -timeout 0 -v
 
 ##@ Drivers and other outside programs

@@ -54,26 +54,32 @@ func TestPages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	followManual(t, start.Root(), program, program)
+}
+
+// followManual runs the pages of the repository at root. The program "nodes" starts the nodes, and the program "tools" does the rest.
+func followManual(t *testing.T, root, nodes, tools string) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages, err := filepath.Glob(filepath.Join(start.Root(), "docs", "*.md"))
+	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
 	if err != nil || len(pages) == 0 {
 		t.Fatal("no pages", err)
 	}
-	for _, page := range append(pages, filepath.Join(start.Root(), "README.md")) {
+	for _, page := range append(pages, filepath.Join(root, "README.md")) {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
 			bin := t.TempDir()
 			for _, name := range []string{"helenus", "nodetool", "cqlsh"} {
-				if err := os.Symlink(program, filepath.Join(bin, name)); err != nil {
+				if err := os.Symlink(tools, filepath.Join(bin, name)); err != nil {
 					t.Fatal(err)
 				}
 			}
 			var out bytes.Buffer
 			cmd := exec.Command(self, "-test.run=^TestPages$", "-test.v", "-test.timeout=15m")
 			cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PAGE=" + page, "HOME=" + bin, "PATH=" + bin + ":" + os.Getenv("PATH"), "ROOT=" + start.Root(), harness.RoomyDisk + "=1"}, &out, &out
+			cmd.Env = append(cmd.Env, "NODES="+nodes)
 			if cmd.Dir = besideClone(t); tutorials[filepath.Base(page)] != "" {
 				cmd.Env = append(cmd.Env, prepareTutorial(t, page, cmd.Dir)...)
 			}
@@ -154,6 +160,7 @@ func (r *reader) block(text string) {
 			r.run(`nodetool -h 127.0.0.2 snapshot -t "$(helenus migrate status | grep -o 'helenus-[0-9a-f]*')"`, "")
 			r.run(strings.NewReplacer("/var/lib/cassandra/data", "origin", "helenus-1", "127.0.0.1").Replace(line), "")
 		case line == "make run": // the program is already built
+			r.stop()
 			r.start("helenus start")
 		case onlyParsed.MatchString(line):
 			r.Log("only parsed:", m[1])
@@ -272,7 +279,7 @@ func (r *reader) await(line string, want *regexp.Regexp) {
 		r.Fatal(err)
 	}
 	defer log.Close()
-	cmd := exec.Command("sh", "-c", r.exports+"exec env "+line)
+	cmd := exec.Command("sh", "-c", r.exports+"exec env "+strings.Replace(line, "helenus start", `"$NODES" start`, 1))
 	cmd.Stderr = log
 	if err := cmd.Start(); err != nil {
 		r.Fatal(err)

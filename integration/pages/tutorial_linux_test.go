@@ -114,6 +114,9 @@ func prepareTutorial(t *testing.T, page, dir string) []string {
 		case s.file != "":
 			s.write(t, dir)
 			files = append(files, s.file)
+		// The manual of an earlier release takes Helenus from a registry, but its programs are to be tested with this repository.
+		case strings.HasPrefix(s.command, "go mod init") && filepath.Dir(page) != filepath.Join(start.Root(), "docs"):
+			run(s.command + " && go mod edit -replace github.com/helenusdb/helenus=../helenus")
 		case strings.HasPrefix(s.command, "go mod "), whole && fetches.MatchString(s.command):
 			run(s.command)
 		}

@@ -73,7 +73,7 @@ func RaiseLoopback() error {
 
 // Isolated runs the body of a top-level test in a network namespace that has only the loopback interface, and without the variables and
 // files that hold the credentials of clouds. So no mistake in the search for credentials can reach a real service.
-func Isolated(t *testing.T, body func(*testing.T)) {
+func Isolated(t *testing.T, body func(*testing.T), env ...string) {
 	if os.Getenv(isolatedVariable) == t.Name() {
 		if err := RaiseLoopback(); err != nil {
 			t.Fatal(err)
@@ -88,6 +88,7 @@ func Isolated(t *testing.T, body func(*testing.T)) {
 	}
 	again := exec.Command(os.Args[0], "-test.v", "-test.timeout=20m", "-test.run=^"+t.Name()+"$")
 	again.Env = []string{isolatedVariable + "=" + t.Name(), "HELENUS_BIN=" + program, "HOME=" + t.TempDir(), "PATH=" + os.Getenv("PATH")}
+	again.Env = append(again.Env, env...)
 	again.Stdout, again.Stderr = t.Output(), t.Output()
 	again.SysProcAttr = InNamespaces(syscall.CLONE_NEWNET | syscall.CLONE_NEWPID) // its processes end with it
 	if err := again.Start(); err != nil {
