@@ -122,6 +122,10 @@ func runPage(t *testing.T, page string) {
 		if out := r.run("cqlsh", shop+"USE shop;"+strings.Join(example.FindAllString(text, -1), "")); !strings.Contains(out, "indexes used") {
 			r.Errorf("the examples give:\n%s", out)
 		}
+	case "production.md":
+		// An earlier release ignores harness.RoomyDisk, and its checkup would fail on a machine whose disk is nearly full.
+		r.run(`[ "$NODES" -ef "$HOME"/helenus ] || mount -t tmpfs none "$PWD"`, "")
+		t.Chdir(strings.TrimSpace(r.run("pwd", "")))
 	case "troubleshooting.md":
 		defer r.troubles(text)
 	}

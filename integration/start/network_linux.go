@@ -72,7 +72,8 @@ func RaiseLoopback() error {
 }
 
 // Isolated runs the body of a top-level test in a network namespace that has only the loopback interface, and without the variables and
-// files that hold the credentials of clouds. So no mistake in the search for credentials can reach a real service.
+// files that hold the credentials of clouds. So no mistake in the search for credentials can reach a real service. The body gets the
+// variables in env.
 func Isolated(t *testing.T, body func(*testing.T), env ...string) {
 	if os.Getenv(isolatedVariable) == t.Name() {
 		if err := RaiseLoopback(); err != nil {
