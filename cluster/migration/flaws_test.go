@@ -188,3 +188,21 @@ func TestStatusNamesStuckRows(t *testing.T) {
 		}
 	})
 }
+
+// TestSwitchWaitsForFailedWrite lets a write reach the origin a second after it has failed. The switch must not leave it behind.
+func TestSwitchWaitsForFailedWrite(t *testing.T) {
+	script(t, func(m *move, lives []*life) {
+		l, x := lives[0], m.cellWrite(1)
+		m.copySnapshots(l)
+		l.step(admin.MigrationStep{Step: "verify"})
+		time.Sleep(5 * time.Second)
+		(&passage{l.service.current.Load(), true}).note(&exec.Mirrored{Statements: []exec.Statement{x}}, false, errLost)
+		l.event(func() { m.sim.After(time.Second, func() { m.there.apply(&x, x.Timestamp) }) })
+		l.step(admin.MigrationStep{Step: "switch", AcceptInexact: true})
+		l.event(func() {
+			if len(m.here.row(m.rows, x.Key).Cells) == 0 {
+				m.Error("only the origin gets the write")
+			}
+		})
+	})
+}

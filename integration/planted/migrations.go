@@ -19,7 +19,7 @@ var migrationBugs = []bug{
 	{"move in: a key closes although a write has come meanwhile", migration + "openkeys.go", "case found == 0 && !k.again:", "case found == 0:", simulatedMigration, migrationTest},
 	{"move in: a key is forgotten for lack of room", migration + "openkeys.go", "r.doubts.Add(1)", "_ = r", simulatedMigration, migrationTest},
 	{"move in: a read passes the hold of a step back", migration + "hold.go", "p.leaving.Store(q.Version)", "_ = q", simulatedMigration, migrationTest},
-	{"move in: a failed write is not given time to arrive", migration + "mirror.go", "serial: w.Serial, inFlight: inFlightTime}", "serial: w.Serial}", simulatedMigration, migrationTest},
+	{"move in: a failed write is not given time to arrive", migration + "mirror.go", "serial: w.Serial, inFlight: inFlightTime}", "serial: w.Serial}", simulatedMigration, "TestSwitchWaitsForFailedWrite"},
 	{"move in: a hold does not wait for running writes", migration + "hold.go", "if !p.gate.awaitRequests(ctx) {", "if false {", simulatedMigration, migrationTest},
 	{"move in: a conditional write does not wait for the write before", migration + "ballots.go", "min(longestGap, latest", "min(0, latest", simulatedMigration, "TestOrderOfConditionalWrites"},
 	{"move in: a write beside a conditional one is overlooked", migration + "ballots.go", "deleted) > w.to:", "deleted) > 0:", simulatedMigration, "TestOrderOfConditionalWrites"},
