@@ -146,9 +146,9 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 	}
 	if err := o.ResolvePaths(); err != nil {
 		return nil, ConfigError{err}
-		if err := cfg.Protections.Check(o.FS, o.Dir); err != nil {
-			return nil, ConfigError{err}
-		}
+	}
+	if err := cfg.Protections.Check(o.FS, o.Dir); err != nil {
+		return nil, ConfigError{err}
 	}
 	return o, nil
 }
