@@ -138,6 +138,7 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 		}
 	}
 	s.parts = s.parts[:0]
+	trimmings := s.trimmings(tok, key, slices)
 	deleted := row.NoTimestamp // timestamp of the newest partition deletion
 	for i := range 1 + len(v.Frozen) {
 		if m := v.Memtable(i); !m.Empty() {
@@ -158,6 +159,8 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 				continue
 			}
 			rows = []row.Slice{}
+		} else if trimmings != nil {
+			rows = trimmed(v.Layout.Table, slices[0], trimmings, t.MaxTimestamp())
 		}
 		p := s.lookupTable(i, key, rows, s.read.Reversed)
 		if s.err != nil {

@@ -55,6 +55,17 @@ func (m *Table) LookupIn(r *request.Read, meter *row.Meter, tok token.Token, key
 	return src.partition()
 }
 
+// Ranges returns the range tombstones of a partition, or nil.
+func (m *Table) Ranges(tok token.Token, key []byte) *row.Ranges {
+	s := m.shard(tok)
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if p := s.find(tok, key); p != nil && p.ranges != 0 {
+		return s.ranges[p.ranges-1]
+	}
+	return nil
+}
+
 // Contains reports whether a partition exists.
 func (m *Table) Contains(tok token.Token, key []byte) bool {
 	s := m.shard(tok)
