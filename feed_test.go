@@ -28,11 +28,11 @@ import (
 
 var (
 	errEnough = errors.New("enough")
-	numbers   = regexp.MustCompile(`,"term":\d+,"seq":\d+`)
+	numbers   = regexp.MustCompile(`,"term":\d+,"seq":\d+|,"cluster":"[^"]+"|,"ts_us":\d+`)
 )
 
-// drain returns the messages of the feed f up to a mark that is later than the call, without their terms and numbers. The batch of that mark
-// is not acknowledged, and may come again.
+// drain returns the messages of the feed f up to a mark that is later than the call, without the fields that differ from run to run. The batch
+// of that mark is not acknowledged, and may come again.
 func drain(t *testing.T, db *helenus.DB) (messages []string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -208,6 +208,18 @@ func TestFeedStatements(t *testing.T) {
 			"ALTER CHANGEFEED g RESUME":                            "doesn't exist",
 			"DESCRIBE CHANGEFEED g":                                "not found",
 			"DROP TABLE k.changefeed":                              "the change feed F follows it",
+			"CREATE CHANGEFEED g FOR t INTO 'hook'":                "No keyspace has been specified",
+			`ALTER CHANGEFEED "F" ADD k.changefeed`:                "twice",
+			`ALTER CHANGEFEED "F" DROP k.t`:                        "does not follow",
+			`ALTER CHANGEFEED "F" DROP k.changefeed`:               "needs a table",
+			`ALTER CHANGEFEED "F" SET envelope = 'json'`:           "cannot be altered",
+			`ALTER CHANGEFEED "F" SET sink = 'none'`:               "has no sink",
+			`ALTER CHANGEFEED "F" SET topic_prefix = 'a'`:          "needs a Kafka sink",
+			`ALTER CHANGEFEED "F" SET topic_prefix = '/'`:          "at most 64",
+			`ALTER CHANGEFEED "F" SET expiry = 1`:                  "true or false",
+			`ALTER CHANGEFEED "F" SET columns = 'k'`:               "must be a map",
+			`ALTER CHANGEFEED "F" SET columns = {'k.t': 'k'}`:      "does not follow",
+			`ALTER CHANGEFEED "F" RESET`:                           "must be paused",
 			"DROP KEYSPACE k":                                      "the change feed F follows it",
 		} {
 			if _, err := query(t, db, text); err == nil || !strings.Contains(err.Error(), refusal) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -43,7 +44,7 @@ func (h *feedHost) start() {
 		Serving: func() bool {
 			return h.life.Err() == nil && !h.drained.Load() && !h.retiring.Load() && len(h.inRing().Tokens) > 0
 		},
-		Propose: h.propose, Level: h.coord.StartLevelling, Sink: h.sinkOf, Post: post, Spawn: h.workers.Go,
+		Propose: h.propose, Level: h.coord.StartLevelling, Sink: h.sinkOf, Post: post, Spawn: h.workers.Go, Memory: h.opts.Storage.Memory.Limit(),
 		Notices: h.engine.Notices(), SyncLog: h.engine.Sync, Await: h.awaitEpoch, Fence: h.members.fence, Log: h.opts.Log,
 	})
 	go h.loop.Run()
@@ -78,7 +79,7 @@ func (h *feedHost) sinkOf(f *metadata.Feed) feed.Sink {
 	if !known {
 		return nil
 	}
-	return feed.Outside(s.Connect, feed.Target{Cluster: uuidText(h.metadata().Cluster.ID), Feed: f.Name}, h.background.Go, func(f func()) { h.loop.Post(f) })
+	return feed.Outside(s.Connect, h.background.Go, func(f func()) { h.loop.Post(f) })
 }
 
 // propose implements feed.Options.Propose.
@@ -117,6 +118,10 @@ func (h *feedHost) change(ctx context.Context, plan func(feed.Site) (*metadata.F
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	site := feed.Site{Self: h.self, Now: h.clock.Trusted(), NewID: h.TimeUUID(), Placement: h.placementOf, Sinks: map[string]bool{}}
+	site.HasExactKeys = sync.OnceValue(func() bool {
+		_, err := h.meta.StepTo(ctx, format.V11)
+		return err == nil
+	})
 	for name, s := range h.opts.FeedSinks {
 		site.Sinks[name] = s.IsKafka
 	}
@@ -125,7 +130,11 @@ func (h *feedHost) change(ctx context.Context, plan func(feed.Site) (*metadata.F
 		if err != nil || c == nil {
 			return nil, err
 		}
-		if c.Step, err = h.meta.StepTo(ctx, format.V10); err != nil {
+		if c.Next != nil && c.Next.Format() > format.V10 {
+			if c.Step, err = h.meta.StepTo(ctx, c.Next.Format()); err != nil {
+				return nil, cql.Invalidf("All nodes must know this feature of change feeds before it is first used, but %v", err)
+			}
+		} else if c.Step, err = h.meta.StepTo(ctx, format.V10); err != nil {
 			return nil, cql.Invalidf("All nodes must know change feeds before the first one is created, but %v", err)
 		}
 		switch o, err := h.meta.Propose(ctx, &metadata.Command{ID: h.TimeUUID(), Feed: c}); {

@@ -58,6 +58,7 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 	o.Compaction.Now, o.Compaction.Latest = n.clock.Earliest, n.clock.Latest
 	o.Compaction.Horizon = func() time.Time { return n.clock.Trusted().Add(clocksDiffer) }
 	o.Generation, o.Tuning, o.Essential = n.metadata().Generation, n.settings, eventsID
+	o.Compaction.ExpiryLimit = func(t *schema.Table) int64 { return feed.ExpiryLimit(n.metadata(), n.self.ID, t) }
 	o.Feeds.Feeds, o.Feeds.Epoch = feed.Queues(n.metadata(), n.self), n.metadata().Epoch
 	if n.folder != nil {
 		if err := n.markExternalFolders(); err != nil {

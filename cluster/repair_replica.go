@@ -376,5 +376,5 @@ func (rs *repairService) purgeLimit(t *schema.Table) (from int64, shared bool) {
 		// No tombstone is purged during a migration. The rows that a tombstone hides may still arrive from the origin cluster.
 		from = 0
 	}
-	return max(feed.PurgeLimit(rs.metadata(), t, from), row.LongAgo+1), shared
+	return max(feed.PurgeLimit(rs.metadata(), rs.self.ID, t, from), row.LongAgo+1), shared
 }

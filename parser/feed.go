@@ -13,7 +13,7 @@ import (
 // feedStatement is the grammar rule for the statements about change feeds, which exist in both dialects:
 //
 //	CREATE CHANGEFEED [IF NOT EXISTS] name FOR table, .. [INTO 'sink'] [WITH properties]
-//	ALTER CHANGEFEED [IF EXISTS] name ( PAUSE | RESUME | RESCAN )
+//	ALTER CHANGEFEED [IF EXISTS] name ( PAUSE | RESUME | RESCAN | RESET | CLAIM | ADD table, .. [WITH properties] | DROP table, .. | SET properties )
 //	DROP CHANGEFEED [IF EXISTS] name
 //	DESCRIBE CHANGEFEED name
 //
@@ -77,9 +77,7 @@ func (s *feedStatement) Parse(lex *lexer.PeekingLexer) (err error) {
 	case f.Action == "CREATE":
 		err = s.definition(&c)
 	case f.Action == "ALTER":
-		if f.Action = c.acceptOneOf("PAUSE", "RESUME", "RESCAN"); f.Action == "" {
-			err = c.noViable()
-		}
+		err = s.alteration(&c)
 	}
 	return err
 }
@@ -89,12 +87,8 @@ func (s *feedStatement) definition(c *cursor) error {
 	if err := c.expectTexts("FOR"); err != nil {
 		return err
 	}
-	for more := true; more; more = c.accept(kindComma) {
-		var t tableName
-		if err := c.require(&t); err != nil {
-			return err
-		}
-		s.feed.Tables = append(s.feed.Tables, t.Name)
+	if err := s.tables(c); err != nil {
+		return err
 	}
 	if c.acceptText("INTO") {
 		var sink text
@@ -103,7 +97,44 @@ func (s *feedStatement) definition(c *cursor) error {
 		}
 		s.feed.Sink = &sink.Text
 	}
-	for more := c.acceptText("WITH"); more; more = c.accept(wordAnd) {
+	return s.properties(c, c.acceptText("WITH"))
+}
+
+// alteration parses what follows the name in ALTER CHANGEFEED.
+func (s *feedStatement) alteration(c *cursor) error {
+	switch s.feed.Action = c.acceptOneOf("PAUSE", "RESUME", "RESCAN", "RESET", "CLAIM", "ADD", "DROP", "SET"); s.feed.Action {
+	case "":
+		return c.noViable()
+	case "ADD":
+		if err := s.tables(c); err != nil {
+			return err
+		}
+		return s.properties(c, c.acceptText("WITH"))
+	case "DROP":
+		s.feed.Action = "DROP TABLES"
+		return s.tables(c)
+	}
+	return s.properties(c, s.feed.Action == "SET")
+}
+
+// tables parses a list of tables.
+func (s *feedStatement) tables(c *cursor) error {
+	for more := true; more; more = c.accept(kindComma) {
+		var t tableName
+		// The rule tableName refuses a name without a keyspace unless one of Cassandra's statements allows the token behind that name.
+		if isName(c.kind()) && c.ahead(1) != kindDot {
+			t.Name.Name = nameText(c.Next())
+		} else if err := c.require(&t); err != nil {
+			return err
+		}
+		s.feed.Tables = append(s.feed.Tables, t.Name)
+	}
+	return nil
+}
+
+// properties parses a list of properties, if one is expected.
+func (s *feedStatement) properties(c *cursor, expected bool) error {
+	for more := expected; more; more = c.accept(wordAnd) {
 		var p property
 		if err := c.require(&p); err != nil {
 			return err

@@ -50,7 +50,8 @@ func (e *Engine) newCompactions() *compaction.Manager {
 		},
 		Behind: behind, BacklogLimit: e.throttle.backlogs.limit,
 		Completed: e.history.Add, FS: e.opts.FS, Throughput: o.Throughput, Concurrent: o.Concurrent, Paused: o.Paused, Bootstrapping: o.Bootstrapping,
-		PurgeLimit: o.PurgeLimit, Now: o.Now, Log: e.opts.Log, Owed: e.MemoryBytes, Obsolete: o.Obsolete, Salvaging: e.salvaging, Damaged: e.opts.Damaged,
+		PurgeLimit: purgeLimit(e), ExpiryLimit: o.ExpiryLimit,
+		Now: o.Now, Log: e.opts.Log, Owed: e.MemoryBytes, Obsolete: o.Obsolete, Salvaging: e.salvaging, Damaged: e.opts.Damaged,
 		LongestTTL: func(table schema.UUID) int32 {
 			if st := e.tables.Get(table); st != nil {
 				return st.LongestTTL()

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/notice"
@@ -66,8 +68,8 @@ func loadNotices(e *Engine) {
 			o.Feeds[i].Expected = false
 		}
 	}
-	if e.opts.Restored { // the epochs of a restored node have gone back
-		o.Epoch = math.MaxUint64
+	if e.opts.Restored {
+		o.Epoch = notice.Rewound
 	}
 	e.notices.Load(o.Epoch, o.Feeds)
 }
@@ -91,6 +93,20 @@ func saveNotices(e *Engine) {
 	}
 }
 
+// purgeLimit returns CompactionOptions.PurgeLimit, except that a table keeps all tombstones while this node has an order for its scan. An
+// imported tombstone may be of any age, and only the scan can tell a feed's consumer of it.
+func purgeLimit(e *Engine) compaction.PurgeLimit {
+	return func(t *schema.Table) (from int64, shared bool) {
+		if from = math.MaxInt64; e.opts.Compaction.PurgeLimit != nil {
+			from, shared = e.opts.Compaction.PurgeLimit(t)
+		}
+		if e.notices.HasOrder(t.ID) {
+			from = min(from, row.LongAgo+1)
+		}
+		return from, shared
+	}
+}
+
 // rowsToHide implements notice.Rows.
 func (h *viewHost) rowsToHide(m *request.Mutation, s row.Slice) (row.Iterator, error) {
 	st := h.tables.Serving(m.Table)
@@ -98,7 +114,7 @@ func (h *viewHost) rowsToHide(m *request.Mutation, s row.Slice) (row.Iterator, e
 		return nil, unknownTable(m.Table)
 	}
 	v := st.Acquire()
-	rd := &request.Read{Table: v.Layout.Table, Keys: [][]byte{m.Key}, Slices: []row.Slice{s}, BypassCache: true}
+	rd := &request.Read{Table: v.Layout.Table, Keys: [][]byte{m.Key}, Slices: []row.Slice{s}, BypassCache: true, AllTombstones: true}
 	// At the time 0, no row has expired.
 	return releasing{row.LiveFilter(merge.Rows(context.Background(), v.Layout, h.reader.Whole(rd, st, v)), rd.Table, 0), v}, nil
 }

@@ -94,6 +94,8 @@ type FeedBatch struct {
 	Last     FeedPlace     `json:"last,omitzero"`
 	// Now is the runner's time, by which it makes the resolved marks. It is left out if no runner has answered.
 	Now time.Time `json:"now,omitzero"`
+	// Paused says why the feed is paused. It is left out while the feed runs.
+	Paused string `json:"paused,omitempty"`
 }
 
 // FeedMessage is a message of a feed.

@@ -28,7 +28,7 @@ func feeds(c *Cluster) (out []admin.Finding) {
 			add(fmt.Sprint("is behind by ", lag.Round(time.Second)), "See that its consumer runs, and that all nodes are up.", "nodetool feeds")
 		}
 		if f.Warning != "" {
-			add("warns: "+f.Warning, "Remove those rows from the consumer's copy.", "")
+			add("warns: "+f.Warning, "Do what the warning says. It stays until then.", "nodetool feeds")
 		}
 	}
 	return out

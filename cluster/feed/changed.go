@@ -2,6 +2,7 @@ package feed
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/feed/envelope"
@@ -33,23 +34,22 @@ type deletedRange struct {
 	listed bool
 }
 
-// changedPartitions joins the notices of all nodes by partition.
+// name identifies a notice, or without a part a partition.
+type name struct {
+	table     schema.UUID
+	key, part string
+	kind      notice.Kind
+}
+
+// changedPartitions joins the notices of all nodes, and the rows whose TTLs have ended, by partition.
 func (x *round) changedPartitions() ([]job, error) {
-	type name struct {
-		table     int
-		key, part string
-		kind      notice.Kind
-	}
 	var all []*changed
 	partitions, seen := map[name]*changed{}, map[name]bool{}
 	// After two moves, all replicas that have had a hidden row may have left without ever getting its deletion.
 	trustsLists := x.state.LastMove <= x.feed.Settled+1
-	add := func(n *notice.Notice) error {
-		if n.Table >= len(x.tables) {
-			return row.ErrEncoding
-		}
-		t, partition := x.tables[n.Table], name{table: n.Table, key: string(n.Key)}
-		part := name{n.Table, partition.key, string(n.Part), n.Kind}
+	add := func(t *schema.Table, n *notice.Notice) error {
+		partition := name{table: t.ID, key: string(n.Key)}
+		part := name{t.ID, partition.key, string(n.Part), n.Kind}
 		if seen[part] {
 			return nil
 		}
@@ -67,15 +67,27 @@ func (x *round) changedPartitions() ([]job, error) {
 				r.Fail()
 			}
 		default:
-			c.ranges = append(c.ranges, deletedRange{r.Slice(len(t.Clustering)), n.Kind == notice.Range && trustsLists})
+			c.addRange(deletedRange{r.Slice(len(t.Clustering)), n.Kind == notice.Range && trustsLists})
 		}
 		if r.Bad {
 			return row.ErrEncoding
 		}
 		return nil
 	}
+	for _, n := range x.expiries.take(x.began.Unix(), x.pace.share(mostDue)) {
+		if err := add(x.table(n.table), &notice.Notice{Kind: n.kind, Key: []byte(n.key), Part: []byte(n.part)}); err != nil {
+			return nil, err
+		}
+	}
+	tables := sliceutil.Map(x.feed.Noticed(), x.table)
 	for _, n := range x.nodes {
-		if err := notice.Each(x.answers[n.ID].notices, add); err != nil {
+		err := notice.Each(x.answers[n.ID].notices, func(n *notice.Notice) error {
+			if n.Table >= len(tables) || tables[n.Table] == nil { // the table was dropped from the feed, or will begin with a scan
+				return nil
+			}
+			return add(tables[n.Table], n)
+		})
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -87,12 +99,32 @@ func (x *round) changedPartitions() ([]job, error) {
 	}), nil
 }
 
+// addRange adds a deleted range. A client that trims a log deletes ever wider ranges, of which only the widest must be read.
+func (c *changed) addRange(r deletedRange) {
+	covers := func(a, b deletedRange) bool {
+		return a.listed == b.listed && row.CompareCuts(c.table, row.StartCut(a.Start), row.StartCut(b.Start)) <= 0 &&
+			row.CompareCuts(c.table, row.EndCut(a.End), row.EndCut(b.End)) >= 0
+	}
+	if last := len(c.ranges) - 1; last >= 0 && covers(r, c.ranges[last]) {
+		c.ranges[last] = r
+	} else if last < 0 || !covers(c.ranges[last], r) {
+		c.ranges = append(c.ranges, r)
+	}
+}
+
+func (c *changed) where() string {
+	if len(c.ranges) > 0 || len(c.rows) == 0 {
+		return fmt.Sprintf("a row of the partition %s", envelope.KeyText(c.table, c.key, nil))
+	}
+	return fmt.Sprintf("the row %s", envelope.KeyText(c.table, c.key, c.rows[0]))
+}
+
 func (c *changed) compare(a, b [][]byte) int { return row.CompareClustering(c.table, a, b) }
 
 // rowsPerRead is how many changed rows one read asks for.
 const rowsPerRead = 256
 
-func (c *changed) next(*round) (*request.Read, ring.Token) {
+func (c *changed) next(x *round) (*request.Read, ring.Token) {
 	if len(c.ranges)+len(c.rows) == 0 && !c.static {
 		return nil, c.token
 	}
@@ -107,6 +139,9 @@ func (c *changed) next(*round) (*request.Read, ring.Token) {
 			at := row.Bound{Values: clustering, Inclusive: true}
 			return row.Slice{Start: at, End: at}
 		})
+		if x.budget.single {
+			rd.Slices = rd.Slices[:min(len(rd.Slices), 1)]
+		}
 	}
 	return rd, c.token
 }
@@ -130,15 +165,17 @@ func (c *changed) take(x *round, rd *request.Read, a *answer.Answer) error {
 		c.takeRange(x, change, p, live)
 		return nil
 	}
+	times := newWriteTimes(c.table, p)
 	if c.static {
 		c.static = false
-		x.emitRow(envelope.Change{Op: envelope.Updated, Table: c.table, Key: c.key, Static: true}, nil, static)
+		x.emitRow(envelope.Change{Op: envelope.Updated, Table: c.table, Key: c.key, Static: true, Written: times.ofStatic()}, nil, static)
 	}
-	for asked := 0; asked < rowsPerRead && len(c.rows) > 0 && (p.Whole || c.compare(c.rows[0], p.Last()) <= 0); asked++ {
+	for asked := 0; asked < max(len(rd.Slices), 1) && len(c.rows) > 0 && (p.Whole || c.compare(c.rows[0], p.Last()) <= 0); asked++ {
 		var r *row.Row
 		if len(live) > 0 && c.compare(live[0].Clustering, c.rows[0]) == 0 {
 			r, live = live[0], live[1:]
 		}
+		change.Written = times.of(c.rows[0])
 		x.emitRow(change, c.rows[0], r)
 		c.rows = c.rows[1:]
 	}
@@ -147,11 +184,13 @@ func (c *changed) take(x *round, rd *request.Read, a *answer.Answer) error {
 
 // takeRange handles a page of the first deleted range.
 func (c *changed) takeRange(x *round, change envelope.Change, p *answer.Partition, live []*row.Row) {
-	r := c.ranges[0]
+	r, times := c.ranges[0], newWriteTimes(c.table, p)
 	if !r.listed && c.after == nil {
+		x.doubtUnlisted(c.table)
 		x.emit(envelope.Change{Op: envelope.Range, Table: c.table, Key: c.key, Slice: r.Slice})
 	}
 	for i := 0; !r.listed && i < len(live); i++ {
+		change.Written = times.of(live[i].Clustering)
 		x.emitRow(change, nil, live[i])
 	}
 	c.after = p.Last()

@@ -35,7 +35,9 @@ type fetched struct {
 	Life      uint64
 	Orders    []notice.Order
 	Next, End notice.Cursor
-	notices   []byte
+	// Schema is the epoch of the node's schema after it has taken the notices. It is 0 from a node of format 10.
+	Schema  uint64
+	notices []byte
 }
 
 // beat is the body of messaging.FeedBeat.
@@ -90,12 +92,18 @@ func (s *Service) serveRunner(v messaging.Verb, q *messaging.Request) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
-	return (&fetched{Life: s.life, Orders: b.Orders, Next: b.Next, End: b.End, notices: b.Notices}).encode(), nil
+	return (&fetched{Life: s.life, Orders: b.Orders, Next: b.Next, End: b.End, Schema: s.opts.State().Schema.Epoch, notices: b.Notices}).encode(), nil
 }
 
 func (x *fetched) encode() []byte {
 	head := encode(x)
 	return append(append(binary.AppendUvarint(nil, uint64(len(head))), head...), x.notices...)
+}
+
+// cut keeps only the notices that begin within the first so many bytes. A later fetch brings the others again.
+func (x *fetched) cut(bytes int) {
+	rest := notice.Skip(x.notices, bytes)
+	x.notices, x.Next.Notices = x.notices[:len(x.notices)-len(rest)], x.Next.Notices-uint64(len(rest))
 }
 
 func decodeFetched(b []byte) (*fetched, error) {

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"encoding/json"
 	"time"
 
@@ -22,7 +23,7 @@ type mailbox struct {
 }
 
 // Open implements Sink.
-func (*mailbox) Open(done func(error)) { done(nil) }
+func (*mailbox) Open(_ Target, done func(Topics, error)) { done(Topics{}, nil) }
 
 // Send implements Sink.
 func (m *mailbox) Send(batch []envelope.Message, done func(error)) {
@@ -51,6 +52,9 @@ func (s *Service) Pull(p admin.FeedPull, done func(admin.FeedBatch, error)) {
 		done(none, admin.Refused("the change feed %s sends its messages to the sink %q", f.Name, f.Sink))
 	case f.State == metadata.FeedFailed:
 		done(none, admin.Refused("the change feed %s has failed: %s", f.Name, f.Reason))
+	case f.State == metadata.FeedPaused:
+		none.Paused = cmp.Or(f.Reason, "an operator has paused it")
+		later()
 	case state.Node(f.Runner) == nil:
 		later()
 	default:
@@ -83,8 +87,7 @@ func (s *Service) servePull(body []byte, reply func([]byte, error)) {
 		reply(nil, errStaleTerm)
 		return
 	}
-	// While a batch waits, the runner makes no further message. So the encoder has the number of the batch's last message.
-	if done := m.done; done != nil && p.Ack == (admin.FeedPlace{Term: r.encoder.Term, Seq: r.encoder.Seq}) {
+	if done := m.done; done != nil && p.Ack == (admin.FeedPlace{Term: r.encoder.Term, Seq: m.batch[len(m.batch)-1].Seq}) {
 		m.Close()
 		done(nil)
 	}
@@ -94,7 +97,7 @@ func (s *Service) servePull(body []byte, reply func([]byte, error)) {
 		stop()
 		batch := admin.FeedBatch{Messages: make([]admin.FeedMessage, len(m.batch)), Now: s.opts.Trusted()}
 		for i, x := range m.batch {
-			batch.Messages[i], batch.Last = admin.FeedMessage{Key: x.Key, Value: x.Value}, admin.FeedPlace{Term: r.encoder.Term, Seq: r.encoder.Seq}
+			batch.Messages[i], batch.Last = admin.FeedMessage{Key: x.Key, Value: x.Value}, admin.FeedPlace{Term: r.encoder.Term, Seq: x.Seq}
 		}
 		reply(batch.JSON(), nil)
 	}

@@ -23,7 +23,12 @@ type job interface {
 	next(x *round) (*request.Read, ring.Token)
 	// take makes the messages for the answer to that read.
 	take(x *round, rd *request.Read, a *answer.Answer) error
+	// where tells an operator which row the next read begins with.
+	where() string
 }
+
+// errLargeRow says that a row does not fit into the memory of a runner.
+var errLargeRow = errors.New("a row is too large for the feed")
 
 // arrival is the answer to a job's read, and the bytes that the read was allowed.
 type arrival struct {
@@ -50,8 +55,9 @@ func (x *round) run(jobs []job, then func()) {
 		x.read(rd, at, func(a *answer.Answer, err error) {
 			switch running--; {
 			case errors.Is(err, coordinator.ErrLargeAnswer):
-				x.budget.refused()
-				jobs, reserved = append(jobs, j), reserved-allowed
+				if jobs, reserved = slices.Insert(jobs, 0, j), reserved-allowed; !x.budget.refused(rd) {
+					failed = fmt.Errorf("%w: in %s.%s, %.*s has more than %d MiB", errLargeRow, rd.Table.Keyspace, rd.Table.Name, longestKey, j.where(), x.budget.largest>>20)
+				}
 			case err != nil:
 				failed = cmp.Or(failed, err)
 			default:
@@ -76,6 +82,8 @@ func (x *round) run(jobs []job, then func()) {
 		}
 		switch {
 		case running > 0:
+		case errors.Is(failed, errLargeRow):
+			x.pause(fmt.Sprintf("%v. Raise memory_limit, or shrink the row and compact its table. Then run ALTER CHANGEFEED %s RESUME", failed, x.name), nil)
 		case failed != nil:
 			x.fail(failed)
 		case len(jobs)+len(arrived) > 0:
@@ -106,9 +114,12 @@ func (x *round) read(rd *request.Read, at ring.Token, done func(*answer.Answer, 
 		later(nil, err)
 		return
 	}
-	rd.Now, rd.AllTombstones = x.opts.Trusted().Unix(), true
+	rd.Now, rd.AllTombstones = cmp.Or(rd.Now, x.now()), true
 	x.opts.Level(x.ctx, p.Epoch, rd, nodes, later)
 }
+
+// now returns the time that decides what has expired. A slow clock must not bring back a row whose expiry the sink has.
+func (x *round) now() int64 { return max(x.opts.Trusted().Unix(), x.began.Unix(), x.expiries.sent) }
 
 // liveRows returns the static row, which may be nil, and the rows of a partition that a client would see.
 func (x *round) liveRows(rd *request.Read, p *answer.Partition) (static *row.Row, rows []*row.Row, err error) {
@@ -116,7 +127,7 @@ func (x *round) liveRows(rd *request.Read, p *answer.Partition) (static *row.Row
 		x.layouts[rd.Table.ID] = row.NewLayout(rd.Table)
 	}
 	one := answer.Answer{Partitions: []answer.Partition{*p}}
-	it := row.LiveFilter(merge.Rows(x.ctx, x.layouts[rd.Table.ID], one.Source()), rd.Table, rd.Now)
+	it := row.LiveFilter(merge.Rows(x.ctx, x.layouts[rd.Table.ID], one.Source()), rd.Table, x.now())
 	defer it.Close()
 	if it.NextPartition() {
 		if static = it.Static(); static != nil {
@@ -134,14 +145,16 @@ func (x *round) emit(c envelope.Change) {
 	if !x.sent.note(&c, x.budget.batch) && c.Op != envelope.Scanned {
 		return
 	}
-	if c.Row == nil && x.encoder.Envelope != envelope.JSON {
-		x.report.Warning = fmt.Sprintf("%s.%s was truncated, or a range of its rows was deleted whose keys are not known. Consumers of the envelope %s "+
-			"do not learn of that, and may keep such rows", c.Table.Keyspace, c.Table.Name, x.encoder.Envelope)
-		if x.encoder.Envelope == envelope.Row {
-			return
-		}
+	if c.Row == nil && x.encoder.Envelope == envelope.Row {
+		return
 	}
 	m := x.encoder.Encode(&c)
+	if m.Key == nil && x.feed.Sink == "" {
+		return
+	}
+	if m.Ambiguous {
+		x.doubt(c.Table, ambiguousKeys)
+	}
 	x.batch, x.bytes = append(x.batch, m), x.bytes+len(m.Key)+len(m.Value)+messageBytes
 }
 
@@ -153,5 +166,6 @@ func (x *round) emitRow(c envelope.Change, clustering [][]byte, live *row.Row) {
 	if c.Row = live; live == nil {
 		c.Op, c.Row = envelope.Deleted, &row.Row{Clustering: clustering}
 	}
+	x.expiries.note(&c)
 	x.emit(c)
 }

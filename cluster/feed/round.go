@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -18,7 +19,7 @@ import (
 	"github.com/helenusdb/helenus/storage/notice"
 )
 
-// round fetches notices from the nodes, reads their rows, and sends them. It ends with runner.after or runner.fail.
+// round fetches notices from the nodes, reads their rows, and sends them. It ends with runner.after or runner.restart.
 type round struct {
 	*runner
 	state  *metadata.State
@@ -34,19 +35,28 @@ type round struct {
 	bytes int
 	// scanned holds the places that the scans reach if the round succeeds.
 	scanned map[schema.UUID]scanPlace
+	// swept, unless nil, is the place that the sweep for TTLs reaches.
+	swept *scanPlace
+	// doubts holds the warnings that the feed's record lacks.
+	doubts []metadata.Doubt
 }
 
 func (r *runner) newRound(state *metadata.State) *round {
 	f := state.Feed(r.name)
-	r.budget.batch = cmp.Or(r.opts.Batch, usualBatch) / sliceutil.Count(r.watches, func(w *watch) bool { return w.runner != nil })
+	runners := sliceutil.Count(r.watches, func(w *watch) bool { return w.runner != nil })
+	r.budget.batch = cmp.Or(r.opts.Batch, usualBatch) / runners
+	r.budget.largest = min(max(r.opts.Memory/rowCopies/runners, margin*usualBatch), math.MaxInt32)
+	r.expiries.room = min(r.opts.Memory/timerPart, mostTimers*timerBytes) / runners
 	return &round{
 		runner: r, state: state, feed: f, tables: sliceutil.Map(f.Tables, r.opts.Table), began: r.opts.Trusted(),
 		answers: map[schema.UUID]*fetched{}, scanned: map[schema.UUID]scanPlace{},
 	}
 }
 
-// table returns a table of the feed as it was when the round began.
-func (x *round) table(id schema.UUID) *schema.Table { return x.tables[slices.Index(x.feed.Tables, id)] }
+// table returns a table of the feed as it was when the round began, or nil if the feed does not follow it.
+func (x *round) table(id schema.UUID) *schema.Table {
+	return sliceutil.Find(x.tables, func(t *schema.Table) bool { return t.ID == id })
+}
 
 // ask sends a fetch or a sync to each of some nodes. It calls "each" with each answer, and "then" after the last one.
 func (x *round) ask(v messaging.Verb, nodes []*ring.Node, timeout time.Duration, each func(*ring.Node, []byte, error), then func()) {
@@ -67,11 +77,20 @@ func (x *round) ask(v messaging.Verb, nodes []*ring.Node, timeout time.Duration,
 	end()
 }
 
-func (x *round) fetch() {
+func (x *round) begin() {
 	if slices.Contains(x.tables, nil) {
 		x.fail(errStaleTerm) // the feed and a table have just been dropped
 		return
 	}
+	if topics, _ := x.topicsOf(x.tables); slices.Equal(topics, x.topics) {
+		x.fetch()
+		return
+	}
+	x.closeSink()
+	x.open(func() { x.after(0) })
+}
+
+func (x *round) fetch() {
 	asked := sliceutil.Filter(x.state.HomeOf(x.feed), func(n *ring.Node) bool {
 		if x.peers[n.ID] == nil {
 			x.peers[n.ID] = new(peer)
@@ -90,7 +109,10 @@ func (x *round) fetch() {
 				x.report.Backlog += x.answers[id].End.Notices - x.answers[id].Next.Notices
 			}
 		}
-		if !x.orderScans() && !x.pauseAfterLoss() {
+		// A notice may stand for a write to a column that the round's tables do not have yet.
+		if slices.ContainsFunc(x.nodes, func(n *ring.Node) bool { return x.answers[n.ID].Schema > x.state.Schema.Epoch }) {
+			x.after(busyPause)
+		} else if !x.orderScans() && !x.pauseAfterLoss() {
 			x.work()
 		}
 	})
@@ -101,6 +123,9 @@ func (x *round) take(n *ring.Node, b []byte, err error) {
 	var a *fetched
 	if err == nil {
 		a, err = decodeFetched(b)
+	}
+	if err == nil && x.pace.halvings > 0 {
+		a.cut(x.pace.share(1 << mostHalvings))
 	}
 	p := x.peers[n.ID]
 	switch {
@@ -170,13 +195,21 @@ func (x *round) orderScans() bool {
 		return false
 	}
 	x.change(func(f *metadata.Feed) {
+		x.saveScans(f)
 		if f.Begun && slices.ContainsFunc(f.Absent, answered) {
-			f.OrderAll(metadata.Rescan)
+			f.OrderAll(metadata.Rescan, f.Complete)
+			f.Memo.Released, x.marks.present = 0, nil
 		}
 		f.Begun, f.Absent = true, slices.DeleteFunc(f.Absent, answered)
 		for _, n := range x.nodes {
 			for _, o := range x.answers[n.ID].Orders {
-				f.Order(o.Table, cmp.Or(scanKinds[o.Cause], metadata.Rescan))
+				switch kind, special := scanKinds[o.Cause]; {
+				case x.table(o.Table) == nil:
+				case special:
+					f.Order(o.Table, kind)
+				default:
+					f.OrderLater(o.Table)
+				}
 			}
 		}
 	}, func(err error) {
@@ -212,16 +245,12 @@ func (x *round) pauseAfterLoss() bool {
 	if tables == nil {
 		return false
 	}
-	x.pause(reason+". "+resumeAdvice(x.name), func(f *metadata.Feed) {
+	x.pause(reason+". "+resumeAdvice(x.feed), func(f *metadata.Feed) {
 		for _, id := range tables {
 			f.Order(id, metadata.ScanAnew)
 		}
 	})
 	return true
-}
-
-func resumeAdvice(feed string) string {
-	return "ALTER CHANGEFEED " + feed + " RESUME makes the consumer remove all rows, and sends them again"
 }
 
 // work reads the rows of the notices and a piece of a scan, and sends them with a mark if one is due.
@@ -235,55 +264,32 @@ func (x *round) work() {
 	// The scan comes first, because it may begin with a truncation, which must precede later rows.
 	x.run(x.scanJobs(), func() {
 		x.run(changed, func() {
+			for _, place := range x.scanned {
+				if place.within != nil { // the scan may have removed a range whose live rows are still to come
+					mark = nil
+				}
+			}
 			if mark != nil {
-				x.batch = append(x.batch, x.encoder.Mark(mark.at, mark.level, x.tables))
+				x.batch = append(x.batch, x.encoder.Mark(mark.at, mark.level, x.expiries.sent, x.tables))
 			}
 			x.flush(func() { x.finish(mark, len(changed) > 0) })
 		})
 	})
 }
 
-// flush sends the messages that the round has made so far.
-func (x *round) flush(then func()) {
-	if len(x.batch) == 0 {
-		then()
-		return
-	}
-	// The nodes first sync what they have answered, so that no power cut takes back a row that the consumer has.
-	var failed error
-	synced := x.nodes
-	if x.batch[0].Op == envelope.Resolved {
-		synced = nil
-	}
-	x.ask(messaging.FeedSync, synced, syncTime, func(n *ring.Node, _ []byte, err error) {
-		if err != nil {
-			failed = &coordinator.ReplicaError{Node: n, Err: err}
-		}
-	}, func() {
-		if failed != nil {
-			x.fail(failed)
-			return
-		}
-		x.sink.Send(x.batch, func(err error) {
-			if err != nil {
-				x.sinkFailed(err)
-				return
-			}
-			x.report.Sent += int64(sliceutil.Count(x.batch, func(m envelope.Message) bool { return m.Op != envelope.Resolved }))
-			x.batch, x.bytes = nil, 0
-			then()
-		})
-	})
-}
-
 // finish ends a round whose messages the sink has confirmed.
 func (x *round) finish(sent *mark, hadNotices bool) {
-	more := len(x.scanned) > 0
+	x.expiries.delivered(x.began, x.swept)
+	more := len(x.scanned) > 0 || x.swept != nil || len(x.expiries.due) > 0
 	for _, n := range x.nodes {
 		a := x.answers[n.ID]
 		x.peers[n.ID].delivered, more = a.Next, more || a.Next != a.End
 	}
 	maps.Copy(x.scans, x.scanned)
+	x.marks.noteScans(x)
+	if x.pace.failures == 0 {
+		x.pace.halvings = max(x.pace.halvings-1, 0)
+	}
 	if sent != nil {
 		x.marks.delivered(x.runner, sent)
 	}

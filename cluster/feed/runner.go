@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/storage/notice"
@@ -26,23 +27,26 @@ type runner struct {
 	id      schema.UUID
 	encoder envelope.Encoder
 	sink    Sink
-	opened  bool
+	// topics is Target.Topics while the sink is open, and otherwise nil.
+	topics []string
+	pace   *pace
 	// ctx ends when the runner is stopped.
 	ctx    context.Context //nolint:containedctx // for the reads of all rounds
 	cancel context.CancelFunc
 
 	peers map[schema.UUID]*peer
 	// epoch is the epoch of the runner's last change of the feed's record. No round begins before the node has it.
-	epoch       uint64
-	sent        sentRows
-	layouts     map[schema.UUID]*row.Layout
-	scans       map[schema.UUID]scanPlace
-	marks       marks
-	saving      bool
-	saved       time.Time
-	budget      budget
-	idle, retry backoff.Pause
-	report      admin.FeedProgress
+	epoch         uint64
+	sent          sentRows
+	layouts       map[schema.UUID]*row.Layout
+	scans         map[schema.UUID]scanPlace
+	marks         marks
+	expiries      expiries
+	saving        bool
+	saved, logged time.Time
+	budget        budget
+	idle, retry   backoff.Pause
+	report        admin.FeedProgress
 }
 
 // peer is what a runner knows of a node's queue.
@@ -65,14 +69,19 @@ const (
 	fetchTime, syncTime   = 2 * time.Second, 10 * time.Second
 )
 
-func startRunner(s *Service, f *metadata.Feed, sink Sink) *runner {
+func startRunner(s *Service, f *metadata.Feed, sink Sink, p *pace) *runner {
 	r := &runner{
-		Service: s, name: f.Name, id: f.ID, sink: sink, encoder: envelope.Encoder{Feed: f.Name, Envelope: f.Envelope, Term: f.Term},
+		Service: s, name: f.Name, id: f.ID, sink: sink, pace: p, expiries: newExpiries(f.Expired), marks: marks{scanned: map[schema.UUID]time.Time{}},
+		encoder: envelope.Encoder{
+			Stem: f.TopicPrefix + f.Name, Cluster: string(types.AppendUUIDText(nil, s.opts.State().Cluster.ID[:])), Envelope: f.Envelope, Term: f.Term,
+			Columns: f.Columns, ExactKeys: f.ExactKeys,
+		},
 		peers: map[schema.UUID]*peer{}, scans: map[schema.UUID]scanPlace{}, layouts: map[schema.UUID]*row.Layout{}, budget: newBudget(), saved: s.env.Now(),
 		idle: backoff.Pause{First: busyPause, Most: idlePause}, retry: backoff.Pause{First: firstRetry, Most: lastRetry},
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	s.opts.Log.Info("This node runs a change feed", slog.String("feed", f.Name), slog.Uint64("term", f.Term))
+	p.failing = time.Time{}
 	r.after(0)
 	return r
 }
@@ -84,24 +93,23 @@ func (r *runner) stop() {
 
 func (r *runner) stopped() bool { return r.ctx.Err() != nil }
 
+// later calls a function after a pause, unless the runner has been stopped by then.
+func (r *runner) later(pause time.Duration, f func()) {
+	r.env.AfterFunc(pause, func() {
+		if !r.stopped() {
+			f()
+		}
+	})
+}
+
 // after begins the next round after a pause.
 func (r *runner) after(pause time.Duration) {
-	r.env.AfterFunc(pause, func() {
-		switch state := r.opts.State(); {
-		case r.stopped():
-		case state.Epoch < r.epoch || !r.owns(state.Feed(r.name)):
+	r.later(pause, func() {
+		state := r.opts.State()
+		if f := state.Feed(r.name); state.Epoch < r.epoch || !r.owns(f) || len(f.Memo.Altered) > 0 {
 			r.after(busyPause)
-		case r.opened:
-			r.newRound(state).fetch()
-		default:
-			// The sink is opened before the nodes confirm the term. So a former runner that opens it late gets no further.
-			r.sink.Open(func(err error) {
-				if r.opened = true; err != nil {
-					r.sinkFailed(err)
-					return
-				}
-				r.after(0)
-			})
+		} else {
+			r.newRound(state).begin()
 		}
 	})
 }
@@ -111,9 +119,12 @@ func (r *runner) owns(f *metadata.Feed) bool {
 	return f != nil && f.ID == r.id && f.Term == r.encoder.Term && f.State == metadata.FeedRunning
 }
 
-const waitsText = "A change feed cannot go on for now, and tries again."
+const (
+	waitsText  = "A change feed cannot go on for now, and tries again."
+	pausedText = "A change feed has paused. nodetool feeds tells why"
+)
 
-// fail ends a round without a result. The next round fetches the same notices, and reads their rows anew.
+// fail ends a round with an error.
 func (r *runner) fail(err error) {
 	if r.stopped() {
 		return
@@ -121,40 +132,42 @@ func (r *runner) fail(err error) {
 	if x, ok := errors.AsType[*coordinator.ReplicaError](err); ok && r.peers[x.Node.ID] != nil {
 		r.bench(r.peers[x.Node.ID], err)
 	}
-	if r.sent.clear(); r.report.Error == "" && !errors.Is(err, coordinator.ErrTruncating) {
+	r.tell(err)
+	r.restart()
+}
+
+// restart ends a round without a result. The next round fetches the same notices, and reads their rows anew.
+func (r *runner) restart() {
+	r.sent.clear()
+	r.marks.abandon()
+	r.after(r.retry.Next())
+}
+
+// tell shows an error to the operator. A sink that fails now and then gets one line of the log in a minute.
+func (r *runner) tell(err error) {
+	if r.report.Error == "" && r.env.Now().Sub(r.logged) > time.Minute && !errors.Is(err, coordinator.ErrTruncating) {
+		r.logged = r.env.Now()
 		r.opts.Log.WarnContext(redact.Quoting(waitsText+" nodetool feeds tells why"), waitsText, slog.String("feed", r.name), slog.Any("reason", err))
 	}
 	r.report.Error, r.report.LastError = err.Error(), err.Error()
-	r.after(r.retry.Next())
 }
 
 func (r *runner) bench(p *peer, why error) { p.benched, p.failure = r.env.Now().Add(benchTime), why }
 
-func (r *runner) sinkFailed(err error) {
-	r.sink.Close()
-	r.opened = false
-	refusal, final := errors.AsType[*Refusal](err)
-	if !final {
-		r.fail(fmt.Errorf("the sink: %w", err))
-		return
-	}
-	const longestKey = 500
-	r.pause(fmt.Sprintf("the sink refuses the message with the key %.*s in %s: %v. Remove the cause, and run ALTER CHANGEFEED %s RESUME",
-		longestKey, refusal.Message.Key, refusal.Message.Topic, refusal.Reason, r.name), func(*metadata.Feed) {})
-}
-
-// pause pauses the feed, and makes a further change of its record.
+// pause pauses the feed. The function "edit", unless nil, makes a further change of its record.
 func (r *runner) pause(reason string, edit func(*metadata.Feed)) {
 	r.change(func(f *metadata.Feed) {
-		edit(f)
+		if edit != nil {
+			edit(f)
+		}
 		f.State, f.Reason = metadata.FeedPaused, reason
 	}, func(err error) {
 		if err != nil {
 			r.fail(err)
 			return
 		}
-		r.opts.Log.Error("A change feed has paused. nodetool feeds tells why", slog.String("feed", r.name))
-		r.after(busyPause)
+		r.opts.Log.Error(pausedText, slog.String("feed", r.name))
+		r.restart()
 	})
 }
 
@@ -187,16 +200,18 @@ const saveEvery = 30 * time.Second
 
 // save saves the progress in the background, so that a feed goes on while the metadata log has no majority.
 func (r *runner) save(f *metadata.Feed) {
-	edit := func(f *metadata.Feed) {
-		r.saveScans(f)
-		r.marks.save(f)
-	}
 	next := f.Clone()
-	edit(next)
-	urgent := next.Settled != f.Settled || len(next.Cleared) != len(f.Cleared) || r.hasEndedScan(f)
+	r.saveProgress(next)
+	urgent := next.Settled != f.Settled || len(next.Cleared) != len(f.Cleared) || next.Memo.Claims != f.Memo.Claims || r.hasEndedScan(f)
 	due := r.env.Now().Sub(r.saved) >= min(saveEvery, f.MaxLag/4) && !reflect.DeepEqual(next, f.Clone())
 	if !r.saving && (urgent || due) {
 		r.saving, r.saved = true, r.env.Now()
-		r.change(edit, func(error) { r.saving = false }) // a later round tries again
+		r.change(r.saveProgress, func(error) { r.saving = false }) // a later round tries again
 	}
+}
+
+func (r *runner) saveProgress(f *metadata.Feed) {
+	r.saveScans(f)
+	r.marks.save(f, r.opts.State())
+	f.Expired = r.expiries.sent
 }

@@ -28,9 +28,9 @@ func (s *sentRows) note(c *envelope.Change, room int) bool {
 		s.clear()
 		return true
 	}
-	s.buffer = row.AppendValues(row.AppendValues(append(s.buffer[:0], c.Table.ID[:]...), [][]byte{c.Key}), c.Row.Clustering)
+	s.buffer = envelope.AppendClustering(row.AppendValues(append(s.buffer[:0], c.Table.ID[:]...), [][]byte{c.Key}), c)
 	key := s.sum()
-	if s.buffer = s.buffer[:0]; c.Op != envelope.Deleted {
+	if s.buffer = row.AppendValues(s.buffer[:0], c.Row.Clustering); c.Op != envelope.Deleted {
 		s.buffer = row.AppendBody(s.buffer, c.Row)
 	}
 	state := s.sum()

@@ -5,6 +5,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,6 +57,8 @@ type Options struct {
 	Sink func(*metadata.Feed) Sink
 	// Batch is the size in bytes of the batches of all runners on this node together. 0 means 1 MiB.
 	Batch int
+	// Memory is the memory that the node has for requests, in bytes. It decides the size of the largest row, and the number of timers for TTLs.
+	Memory int
 	// Post runs a function on the machine's goroutine, and Spawn runs one that may block. Any goroutine may call them.
 	Post, Spawn func(func())
 
@@ -91,6 +94,7 @@ type watch struct {
 	progress   string
 	progressed time.Time
 	proposing  bool
+	pace       pace
 }
 
 // A runner gives a sign of life every tickEvery. Another node takes over after a silence of takeOverAfter, plus tickEvery for each node that
@@ -111,21 +115,10 @@ func New(env Env, o Options) *Service {
 func Queues(s *metadata.State, self *ring.Node) (out []notice.Feed) {
 	for _, f := range s.Feeds {
 		if f.Home == self.DC && f.State != metadata.FeedFailed {
-			out = append(out, notice.Feed{ID: f.ID, Tables: f.Tables, Epoch: f.Epoch, Expected: !slices.Contains(f.Absent, self.ID)})
+			out = append(out, notice.Feed{ID: f.ID, Tables: f.Noticed(), Revision: f.Revision, Epoch: f.Epoch, Expected: !slices.Contains(f.Absent, self.ID)})
 		}
 	}
 	return out
-}
-
-// PurgeLimit returns the time from which a table's tombstones must be kept for its feeds, in Unix seconds, or "limit" if that is earlier. A
-// scan could not tell the consumer of a deletion whose tombstone is gone. For a feed, gc_grace_seconds count from its last complete mark.
-func PurgeLimit(s *metadata.State, t *schema.Table, limit int64) int64 {
-	for _, f := range s.Feeds {
-		if f.State != metadata.FeedFailed && slices.Contains(f.Tables, t.ID) {
-			limit = min(limit, f.Complete-int64(t.Options.GCGraceSeconds))
-		}
-	}
-	return limit
 }
 
 // Look starts and stops runners as the metadata require.
@@ -150,6 +143,7 @@ func (s *Service) Look() {
 		if progress := fmt.Sprint(f.Resolved, sliceutil.Map(f.Scans, scanText)); progress != w.progress {
 			w.progress, w.progressed = progress, s.env.Now()
 		}
+		s.heedAlterations(w, f)
 		s.failIfLate(w, f)
 		s.takeOverIfFree(w, f, state)
 	}
@@ -203,7 +197,7 @@ func (s *Service) failIfLate(w *watch, f *metadata.Feed) {
 	}
 	next := f.Clone()
 	next.State, next.Scans = metadata.FeedFailed, nil
-	next.Reason = fmt.Sprintf("it has been behind for longer than its max_lag of %v. %s", f.MaxLag, resumeAdvice(f.Name))
+	next.Reason = fmt.Sprintf("it has been behind for longer than its max_lag of %v. %s", f.MaxLag, resumeAdvice(f))
 	s.offer(w, f, next, func() { s.opts.Log.Error("A change feed has failed: "+next.Reason, slog.String("feed", f.Name)) })
 }
 
@@ -229,7 +223,7 @@ func (s *Service) takeOverIfFree(w *watch, f *metadata.Feed, state *metadata.Sta
 	next.Runner, next.Term = s.opts.Self, max(f.Term+1, uint64(max(s.opts.Trusted().Unix(), 0))) //nolint:gosec // it is not negative
 	s.offer(w, f, next, func() {
 		if s.watchOf(w.name) == w {
-			w.runner = startRunner(s, next, sink)
+			w.runner = startRunner(s, next, sink, &w.pace)
 			s.Look()
 		}
 	})
@@ -263,6 +257,7 @@ func (s *Service) Statuses() []admin.FeedStatus {
 			x.Runner = n.Internode.Addr().String()
 		}
 		x.LagMS = max(s.opts.Trusted().UnixMilli()-max(x.Resolved, f.Resolved*1000), 0)
+		x.Warning = cmp.Or(warning(f), x.Warning) // a runner of format 10 reports its warning itself
 		if x.Scans = len(f.Scans); f.State != metadata.FeedRunning {
 			x.Error = ""
 		}

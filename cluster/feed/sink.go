@@ -2,38 +2,65 @@ package feed
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/feed/envelope"
+	"github.com/helenusdb/helenus/cluster/metadata"
 )
 
-// Sink takes the messages of one runner. It calls each callback once, on the machine's goroutine, unless it has been closed. After an error,
-// the runner closes the sink, opens it again, and reads the rows anew.
+// Sink takes the messages of one runner. It calls each callback once, on the machine's goroutine, unless it has been closed. After an error
+// other than Busy, the runner closes the sink and opens it again.
 type Sink interface {
-	// Open connects. From then on, a sink that can do so must refuse the messages of all runners that have opened it earlier.
-	Open(done func(error))
+	// Open connects. From then on, a sink that can do so must refuse the messages of all runners that have opened it earlier. A sink
+	// with topics creates those that are missing, and reports all of them.
+	Open(t Target, done func(Topics, error))
 	// Send delivers messages in order. The runner sends one batch at a time.
 	Send(batch []envelope.Message, done func(error))
 	Close()
 }
 
-// Refusal is the error of a sink that will never take a message. The feed pauses then.
-type Refusal struct {
-	Message *envelope.Message
-	Reason  error
-}
+// Refusal is the error of a sink that will never take a batch. The runner then sends smaller batches, and pauses the feed if a single message
+// is refused.
+type Refusal struct{ Reason error }
 
 // Error implements error.
 func (r *Refusal) Error() string { return r.Reason.Error() }
 
-// Target describes a feed to a Connector.
+// Busy is the error of a sink that works, but limits its rate. Wait is how long it wants no request, or 0 if it does not say.
+type Busy struct {
+	Reason error
+	Wait   time.Duration
+}
+
+// Error implements error.
+func (b *Busy) Error() string { return b.Reason.Error() }
+
+// ErrForeign says that a topic has the messages of another cluster, or that the sink does not let the feed find that out.
+var ErrForeign = errors.New("a topic belongs to one cluster")
+
+// Target describes a feed to its sink.
 type Target struct {
 	// Cluster is the id of the cluster.
 	Cluster, Feed string
+	// Topics lists the feed's topics. The first one is for the marks, and those for static columns come last.
+	Topics []string
+	// Known has the topics as the feed has last seen them.
+	Known map[string]metadata.Topic
+	// Claims lets the feed write into topics of another cluster. Unrecorded says that the feed has run before, but with a version that
+	// did not record its topics.
+	Claims, Unrecorded bool
+}
+
+// Topics is what a sink has found when it was opened. It is empty for a sink without topics.
+type Topics struct {
+	Found map[string]metadata.Topic
+	// Created lists the topics that were missing.
+	Created []string
 }
 
 // Connector opens a connection to a sink outside of the cluster. It blocks until it has one, or until ctx ends.
-type Connector func(ctx context.Context, t Target) (Connection, error)
+type Connector func(ctx context.Context, t Target) (Connection, Topics, error)
 
 // Connection is an open connection to a sink. Its methods block, and are not called at the same time.
 type Connection interface {
@@ -45,13 +72,12 @@ type Connection interface {
 const sinkTime = 30 * time.Second
 
 // Outside makes a Sink of a Connector. The function "spawn" starts a goroutine, and "post" is Options.Post.
-func Outside(connect Connector, t Target, spawn, post func(func())) Sink {
-	return &outside{connect: connect, target: t, spawn: spawn, post: post}
+func Outside(connect Connector, spawn, post func(func())) Sink {
+	return &outside{connect: connect, spawn: spawn, post: post}
 }
 
 type outside struct {
 	connect     Connector
-	target      Target
 	spawn, post func(func())
 	// session is nil while the sink is closed.
 	session *session
@@ -70,7 +96,7 @@ type send struct {
 }
 
 // Open implements Sink.
-func (o *outside) Open(done func(error)) {
+func (o *outside) Open(t Target, done func(Topics, error)) {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &session{make(chan send, 1), cancel}
 	o.session = s
@@ -87,7 +113,9 @@ func (o *outside) Open(done func(error)) {
 	}
 	o.spawn(func() {
 		var c Connection
-		if within(func(ctx context.Context) (err error) { c, err = o.connect(ctx, o.target); return err }, done) != nil {
+		var topics Topics
+		connect := func(ctx context.Context) (err error) { c, topics, err = o.connect(ctx, t); return err }
+		if within(connect, func(err error) { done(topics, err) }) != nil {
 			return
 		}
 		defer c.Close()

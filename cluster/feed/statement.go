@@ -2,6 +2,7 @@ package feed
 
 import (
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,7 +25,12 @@ type Site struct {
 	Placement func(*schema.Table) *ring.Placement
 	// Sinks tells, for each sink in the node's settings, whether it is Kafka.
 	Sinks map[string]bool
+	// HasExactKeys reports whether all nodes know exact keys. It may block.
+	HasExactKeys func() bool
 }
+
+// nothingMissed is metadata.Scan.Since for a scan that makes up for no lost notices.
+const nothingMissed = math.MaxInt64
 
 // These are the limits of feeds.
 const (
@@ -49,7 +55,7 @@ func Plan(s *metadata.State, d *schema.FeedDef, at Site) (*metadata.FeedChange, 
 	case creates:
 		f, err := create(s, d, at)
 		if err == nil {
-			err = checkSink(f, d, at.Sinks)
+			err = checkSink(f, d.HasSink, at.Sinks)
 		}
 		return &metadata.FeedChange{Name: d.Name, Next: f}, err
 	case old == nil:
@@ -58,35 +64,15 @@ func Plan(s *metadata.State, d *schema.FeedDef, at Site) (*metadata.FeedChange, 
 		return &metadata.FeedChange{Name: d.Name, Base: old.Version}, nil
 	case d.Action == schema.PauseFeed && old.State != metadata.FeedRunning, d.Action == schema.ResumeFeed && old.State == metadata.FeedRunning:
 		return nil, nil
-	case d.Action == schema.RescanFeed && old.State == metadata.FeedFailed:
-		return nil, cql.Invalidf("Change feed '%s' has failed: %s", d.Name, old.Reason)
 	}
 	f := old.Clone()
-	switch d.Action {
-	case schema.PauseFeed:
-		f.State = metadata.FeedPaused
-	case schema.RescanFeed:
-		f.OrderAll(metadata.Rescan)
-	default:
-		if f.State == metadata.FeedFailed {
-			f.ID, f.Complete = at.NewID, at.Now.Unix()
-			f.OrderAll(metadata.ScanAnew)
-		}
-		// The runner gets the time of max_lag to catch up.
-		f.State, f.Reason, f.Runner, f.Resolved = metadata.FeedRunning, "", at.Self.ID, max(f.Resolved, at.Now.Add(-f.MaxLag/2).Unix())
-	}
-	return &metadata.FeedChange{Name: d.Name, Base: old.Version, Next: f}, nil
+	return &metadata.FeedChange{Name: d.Name, Base: old.Version, Next: f}, alter(s, f, d, at)
 }
 
 func create(s *metadata.State, d *schema.FeedDef, at Site) (*metadata.Feed, error) {
 	f := &metadata.Feed{
 		Name: d.Name, ID: at.NewID, Sink: d.Sink, Envelope: envelope.JSON, MaxLag: defaultMaxLag, Home: at.Self.DC,
-		State: metadata.FeedRunning, Runner: at.Self.ID, Resolved: at.Now.Unix(), Complete: at.Now.Unix(),
-	}
-	for _, p := range d.With {
-		if err := setOption(f, p); err != nil {
-			return nil, err
-		}
+		State: metadata.FeedRunning, Runner: at.Self.ID, Resolved: at.Now.Unix(), Complete: at.Now.Unix(), Memo: new(metadata.FeedMemo),
 	}
 	switch {
 	case !validName.MatchString(d.Name):
@@ -94,28 +80,58 @@ func create(s *metadata.State, d *schema.FeedDef, at Site) (*metadata.Feed, erro
 	case len(s.Feeds) >= maxFeeds || len(d.Tables) > maxTables || len(d.Tables) == 0:
 		return nil, cql.Invalidf("A cluster can have %d change feeds, and each of them 1 to %d tables", maxFeeds, maxTables)
 	}
+	added, err := addTables(s, f, d, at)
+	for _, t := range added {
+		if chooseKeys(f, t, at); f.InitialScan {
+			f.OrderSince(t.ID, metadata.FirstScan, f.Complete)
+		}
+	}
+	return f, err
+}
+
+// addTables gives a feed the tables and the options of a statement, and returns those tables.
+func addTables(s *metadata.State, f *metadata.Feed, d *schema.FeedDef, at Site) (added []*schema.Table, err error) {
 	for _, name := range d.Tables {
 		t := s.Schema.Table(name.Keyspace, name.Name)
 		if t == nil {
 			return nil, cql.Invalidf("Table '%s.%s' doesn't exist", name.Keyspace, name.Name)
 		}
+		if slices.Contains(f.Tables, t.ID) {
+			return nil, cql.Invalidf("Table %s.%s is named twice", t.Keyspace, t.Name)
+		}
+		f.Tables, added = append(f.Tables, t.ID), append(added, t)
+	}
+	for _, p := range d.With {
+		if err := setOption(s, f, p, d.Action == schema.CreateFeed, at); err != nil {
+			return nil, err
+		}
+	}
+	for _, t := range added {
 		if err := checkTable(f, t, at.Placement(t)); err != nil {
 			return nil, err
 		}
-		f.Tables = append(f.Tables, t.ID)
 	}
-	if f.InitialScan {
-		f.OrderAll(metadata.FirstScan)
+	if other := sliceutil.Find(s.Feeds, func(o *metadata.Feed) bool { return o.Name != f.Name && o.TopicPrefix+o.Name == f.TopicPrefix+f.Name }); other != nil {
+		return nil, cql.Invalidf("The change feed '%s' has topics of the same names", other.Name)
 	}
-	return f, nil
+	return added, nil
 }
 
-func checkSink(f *metadata.Feed, d *schema.FeedDef, sinks map[string]bool) error {
-	switch kafka, known := sinks[d.Sink]; {
-	case d.HasSink && !known:
-		return cql.Invalidf("This node has no sink '%s' in the setting feed_sinks", d.Sink)
+// chooseKeys gives a table exact keys if it needs them. The consumer must have no rows of the table, or be about to remove them.
+func chooseKeys(f *metadata.Feed, t *schema.Table, at Site) {
+	if envelope.NeedsExactKeys(t, f.Envelope) && !slices.Contains(f.ExactKeys, t.ID) && at.HasExactKeys() {
+		f.ExactKeys = append(f.ExactKeys, t.ID)
+	}
+}
+
+func checkSink(f *metadata.Feed, named bool, sinks map[string]bool) error {
+	switch kafka, known := sinks[f.Sink]; {
+	case named && !known:
+		return cql.Invalidf("This node has no sink '%s' in the setting feed_sinks", f.Sink)
 	case f.Envelope == envelope.Row && !kafka:
 		return cql.Invalidf("The envelope 'row' needs a Kafka sink, because only the key of a record tells which row was deleted")
+	case f.TopicPrefix != "" && !kafka:
+		return cql.Invalidf("topic_prefix needs a Kafka sink")
 	}
 	return nil
 }
@@ -126,35 +142,8 @@ func checkTable(f *metadata.Feed, t *schema.Table, p *ring.Placement) error {
 		return cql.Invalidf("%s is a materialized view. A change feed can follow its base table", name)
 	case schema.IsSystem(t.Keyspace):
 		return cql.Invalidf("A change feed cannot follow the system table %s", name)
-	case slices.Contains(f.Tables, t.ID):
-		return cql.Invalidf("Table %s is named twice", name)
 	case p == nil || slices.ContainsFunc(p.Sets(), func(set []*ring.Node) bool { return len(ring.InDC(set, f.Home)) == 0 }):
 		return cql.Invalidf("Some rows of %s have no replica in the feed's data center '%s'", name, f.Home)
-	}
-	return nil
-}
-
-func setOption(f *metadata.Feed, p schema.Property) (err error) {
-	value := strings.ToLower(p.Value)
-	switch p.Name {
-	case "initial_scan":
-		if f.InitialScan = value == "true"; !f.InitialScan && value != "false" {
-			return cql.Configf("initial_scan must be true or false")
-		}
-	case "envelope":
-		if f.Envelope = value; value != envelope.JSON && value != envelope.Debezium && value != envelope.Row {
-			return cql.Configf("envelope must be 'json', 'debezium' or 'row'")
-		}
-	case "max_lag":
-		const longest = 36500 // days
-		d, err := types.ParseDuration(value)
-		if f.MaxLag = time.Duration(d.Days)*24*time.Hour + time.Duration(d.Nanos); err != nil || d.Months != 0 || d.Days > longest || f.MaxLag < leastMaxLag {
-			return cql.Configf("max_lag must be a duration of at least %v, such as '3d'", leastMaxLag)
-		}
-	case "datacenter":
-		f.Home = p.Value
-	default:
-		return cql.Syntaxf("Unknown property '%s'", p.Name)
 	}
 	return nil
 }
@@ -174,12 +163,24 @@ func tableNames(s *metadata.State, f *metadata.Feed) []string {
 // Describe returns the statement that creates a feed.
 func Describe(s *metadata.State, f *metadata.Feed) string {
 	quote := func(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
-	into := ""
+	into, more := "", ""
+	if p := columnsOption(s, f); p.Keys != nil {
+		for i := range p.Keys {
+			p.Keys[i] = quote(p.Keys[i]) + ": " + quote(p.Values[i])
+		}
+		more += "\n    AND columns = {" + strings.Join(p.Keys, ", ") + "}"
+	}
+	if f.Expired != 0 {
+		more += "\n    AND expiry = true"
+	}
+	if f.TopicPrefix != "" {
+		more += "\n    AND topic_prefix = " + quote(f.TopicPrefix)
+	}
 	if f.Sink != "" {
 		into = " INTO " + quote(f.Sink)
 	}
-	return fmt.Sprintf("CREATE CHANGEFEED %s FOR %s%s\n    WITH datacenter = %s\n    AND envelope = %s\n    AND initial_scan = %t\n    AND max_lag = %s;",
-		cql.QuoteIdent(f.Name), strings.Join(tableNames(s, f), ", "), into, quote(f.Home), quote(f.Envelope), f.InitialScan, quote(maxLagText(f)))
+	return fmt.Sprintf("CREATE CHANGEFEED %s FOR %s%s\n    WITH datacenter = %s\n    AND envelope = %s\n    AND initial_scan = %t\n    AND max_lag = %s%s;",
+		cql.QuoteIdent(f.Name), strings.Join(tableNames(s, f), ", "), into, quote(f.Home), quote(f.Envelope), f.InitialScan, quote(maxLagText(f)), more)
 }
 
 func maxLagText(f *metadata.Feed) string {

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/format"
 )
 
 // FeedState says whether a change feed sends messages.
@@ -49,7 +50,7 @@ type Feed struct {
 	Term uint64 `json:"term,omitempty"`
 
 	// Begun is true once a runner has reached a majority of the replicas. Absent lists the nodes that no runner has reached yet. Such a node
-	// may have taken writes before it knew the feed.
+	// may have taken writes before it knew the feed. The list also has the nodes that have been down for longer than MaxLag.
 	Begun  bool          `json:"begun,omitempty"`
 	Absent []schema.UUID `json:"absent,omitempty"`
 	// Cleared lists the leaving nodes whose notices have been delivered.
@@ -60,6 +61,44 @@ type Feed struct {
 	Complete int64 `json:"complete"`
 	// Settled is the newest move that had ended before a mark of the level ALL.
 	Settled uint64 `json:"settled,omitempty"`
+	// Memo is never nil in a State.
+	Memo *FeedMemo `json:"memo,omitempty"`
+
+	// The remaining fields need format 11.
+
+	// Slots lists all tables that the feed has ever had, because a notice names its table by a position. It is nil until a table is added or
+	// dropped. Revision counts those changes.
+	Slots    []schema.UUID `json:"slots,omitempty"`
+	Revision int           `json:"revision,omitempty"`
+	// Columns has the columns that are sent besides the primary key, by "keyspace.table". A table without an entry sends all columns.
+	Columns     map[string][]string `json:"columns,omitempty"`
+	TopicPrefix string              `json:"topic_prefix,omitempty"`
+	// Expired is 0 unless the feed has the option "expiry". The sink then has all expiries up to this time, in Unix seconds.
+	Expired int64 `json:"expired,omitempty"`
+	// ExactKeys lists the tables whose messages have exact keys (see package envelope). Format 10 could give a row several keys, and a
+	// consumer that has such keys must go on getting them.
+	ExactKeys []schema.UUID `json:"exact_keys,omitempty"`
+}
+
+// Format returns the format that all nodes must know for this record.
+func (f *Feed) Format() format.Version {
+	if f.Revision > 0 || len(f.Columns) > 0 || f.TopicPrefix != "" || f.Expired != 0 || len(f.ExactKeys) > 0 {
+		return format.V11
+	}
+	return format.V10
+}
+
+// Noticed returns the tables in the positions by which notices name them. A table that was dropped from the feed has the zero id.
+func (f *Feed) Noticed() []schema.UUID {
+	if f.Slots == nil {
+		return f.Tables
+	}
+	return sliceutil.Map(f.Slots, func(id schema.UUID) schema.UUID {
+		if slices.Contains(f.Tables, id) {
+			return id
+		}
+		return schema.UUID{}
+	})
 }
 
 // Scan is a feed's pending scan of a table.
@@ -74,6 +113,11 @@ type Scan struct {
 	// with the flag NeedsAll begins at that token. Such a scan waits until all replicas answer.
 	Partial  *token.Token `json:"partial,omitempty"`
 	NeedsAll bool         `json:"needs_all,omitempty"`
+	// Again says that a Rescan of the whole table must follow. Partial is then the first token, so that a node of format 10, which ignores
+	// this field and the next one, scans again too.
+	Again bool `json:"again,omitempty"`
+	// Since is a time in Unix seconds, or 0. The consumer gets the keys of all rows that were deleted before it even without this scan.
+	Since int64 `json:"since,omitempty"`
 }
 
 // ScanKind says what the consumer has before a scan.
@@ -97,26 +141,42 @@ const (
 func (f *Feed) Clone() *Feed {
 	c := *f
 	c.Absent, c.Cleared, c.Scans = slices.Clone(f.Absent), slices.Clone(f.Cleared), slices.Clone(f.Scans)
+	c.Tables, c.Slots, c.ExactKeys, c.Memo = slices.Clone(f.Tables), slices.Clone(f.Slots), slices.Clone(f.ExactKeys), f.Memo.clone()
+	c.Columns = maps.Clone(f.Columns)
 	return &c
 }
 
 // Order begins a scan of a table. It replaces a pending scan of that table, and keeps what that scan still had to do.
-func (f *Feed) Order(table schema.UUID, kind ScanKind) {
+func (f *Feed) Order(table schema.UUID, kind ScanKind) { f.OrderSince(table, kind, 0) }
+
+// OrderSince is Order with a value for Scan.Since.
+func (f *Feed) OrderSince(table schema.UUID, kind ScanKind, since int64) {
 	if i := slices.IndexFunc(f.Scans, func(s Scan) bool { return s.Table == table }); i >= 0 {
 		switch old := f.Scans[i]; {
 		case kind == ScanAnew || kind == ScanAfterRestore:
 		case old.Kind == ScanAnew && old.From == nil, old.Kind == ScanAfterLoss, old.Kind == ScanAfterRestore:
 			kind = old.Kind
 		}
+		since = min(since, f.Scans[i].Since)
 		f.Scans = slices.Delete(f.Scans, i, i+1)
 	}
-	f.Scans = append(f.Scans, Scan{Table: table, Number: f.Version + 1, Kind: kind})
+	f.Scans = append(f.Scans, Scan{Table: table, Number: f.Version + 1, Kind: kind, Since: since})
 }
 
-// OrderAll begins a scan of each of the feed's tables.
-func (f *Feed) OrderAll(kind ScanKind) {
+// OrderLater orders a Rescan of a table, but lets a scan that has begun go on first. Otherwise frequent orders would keep the feed from ever
+// reaching the end of the table.
+func (f *Feed) OrderLater(table schema.UUID) {
+	if i := slices.IndexFunc(f.Scans, func(s Scan) bool { return s.Table == table && s.From != nil && !s.NeedsAll }); i >= 0 {
+		f.Scans[i].Again, f.Scans[i].Partial, f.Scans[i].Since = true, &token.Token{}, 0
+	} else {
+		f.Order(table, Rescan)
+	}
+}
+
+// OrderAll calls OrderSince for each of the feed's tables.
+func (f *Feed) OrderAll(kind ScanKind, since int64) {
 	for _, t := range f.Tables {
-		f.Order(t, kind)
+		f.OrderSince(t, kind, since)
 	}
 }
 
@@ -178,6 +238,9 @@ func (c *FeedChange) apply(s *State) error {
 		return nil
 	}
 	f := c.Next.Clone()
+	if old != nil {
+		f.Memo = old.Memo.followedBy(c.Next.Memo)
+	}
 	if f.Version = s.Epoch; old == nil || old.ID != f.ID {
 		f.Epoch, f.Begun, f.Cleared, f.Settled = s.Epoch, false, nil, s.EndedMoves()
 		f.Absent = sliceutil.Map(s.HomeOf(f), func(n *ring.Node) schema.UUID { return n.ID })
@@ -202,17 +265,21 @@ func (s *State) followFeeds(before *State) error {
 			}
 			// The node is gone with its notices. A node that had not joined yet had no rows that the others lack.
 			if before.IsLost(n.ID) {
-				next.OrderAll(ScanAfterLoss)
+				next.OrderAll(ScanAfterLoss, f.Complete)
 			} else if before.leaves(n.ID) && !slices.Contains(f.Cleared, n.ID) {
-				next.OrderAll(Rescan)
+				next.OrderAll(Rescan, f.Complete)
 			}
 			is := func(id schema.UUID) bool { return id == n.ID }
 			next.Absent, next.Cleared = slices.DeleteFunc(next.Absent, is), slices.DeleteFunc(next.Cleared, is)
 		}
 		// A node whose departure is taken back gets writes again.
 		next.Cleared = slices.DeleteFunc(next.Cleared, func(id schema.UUID) bool { return !s.leaves(id) })
-		if !reflect.DeepEqual(next, f.Clone()) {
-			next.Version, s.Feeds = s.Epoch, slices.Clone(s.Feeds)
+		changed := !reflect.DeepEqual(next, f.Clone())
+		if changed {
+			next.Version = s.Epoch
+		}
+		if s.noteAlterations(before, next) || changed {
+			s.Feeds = slices.Clone(s.Feeds)
 			s.Feeds[i] = next
 		}
 	}
@@ -225,7 +292,7 @@ func (s *State) followTable(before *State, f *Feed, id schema.UUID) error {
 	case was == nil:
 		return refuse("A table of the change feed %s does not exist", f.Name)
 	case t == nil:
-		return refuse("Cannot drop %s.%s, because the change feed %s follows it. Drop that feed first", was.Keyspace, was.Name, f.Name)
+		return refuse("Cannot drop %s.%s, because the change feed %s follows it. Drop that feed first, or drop the table from it", was.Keyspace, was.Name, f.Name)
 	case s.Migration.Moves(t.Keyspace) && s.Migration.Phase != Deciding:
 		return refuse("Keyspace %s cannot have the change feed %s during a migration, until the migration has switched", t.Keyspace, f.Name)
 	case !maps.Equal(s.replication(s.Schema.Keyspaces.At(t.Keyspace)), before.replication(before.Schema.Keyspaces.At(t.Keyspace))):

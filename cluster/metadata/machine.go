@@ -466,6 +466,8 @@ func versionOf(entries []*raftpb.Entry, snapshot *raftpb.Snapshot) format.Versio
 			note(e.Data)
 			if c, err := decodeCommand(e.Data); err == nil && c.Schema != nil && c.Schema.Step != nil {
 				v = max(v, c.Schema.Step.Format)
+			} else if err == nil && c.Feed != nil && c.Feed.Step != nil {
+				v = max(v, c.Feed.Step.Format)
 			}
 		}
 	}

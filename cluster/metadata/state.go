@@ -147,7 +147,7 @@ func decodeState(b []byte, base *schema.Snapshot) (*State, error) {
 		return nil, err
 	}
 	s := &State{Epoch: r.Epoch, Generation: r.Generation, Cluster: r.Cluster, partitioner: p, outcomes: outcomes{}.with(r.Outcomes...), Motion: r.Motion, Reused: r.Reused}
-	s.Format, s.Migration, s.Feeds = r.Format, r.Migration, r.Feeds
+	s.Format, s.Migration, s.Feeds = r.Format, r.Migration, sliceutil.Append(nil, r.Feeds, (*Feed).Clone) // a clone has a Memo
 	nodes := make([]*ring.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		if nodes[i], err = r.Nodes[i].node(p); err != nil {

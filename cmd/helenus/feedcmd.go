@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os/signal"
 	"time"
 
@@ -33,7 +34,7 @@ func feedCommand() *cobra.Command {
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
 		defer stop()
-		t := &feedTail{out: bufio.NewWriter(cmd.OutOrStdout()), marks: marks, once: once}
+		t := &feedTail{out: bufio.NewWriter(cmd.OutOrStdout()), notes: cmd.ErrOrStderr(), marks: marks, once: once}
 		for _, host := range f.hosts {
 			t.nodes = append(t.nodes, nodetool.NewClient(backup.AdminAddress(host), f.access))
 		}
@@ -51,6 +52,9 @@ func feedCommand() *cobra.Command {
 type feedTail struct {
 	nodes []*nodetool.Client
 	out   *bufio.Writer
+	notes io.Writer
+	// paused is the reason of the pause that the user has been told of.
+	paused string
 	// marks and once are the flags --resolved and --until-now.
 	marks, once bool
 	// reached is true once a node has answered.
@@ -86,6 +90,13 @@ func (t *feedTail) pull(ctx context.Context, p admin.FeedPull) (b admin.FeedBatc
 	if t.caughtUp { // the last batch has just been acknowledged
 		return b, errCaughtUp
 	}
+	if b.Paused != "" && t.once {
+		return b, fmt.Errorf("the change feed %s is paused: %s", p.Feed, b.Paused)
+	}
+	if b.Paused != "" && b.Paused != t.paused {
+		fmt.Fprintf(t.notes, "Waiting, because the change feed %s is paused: %s\n", p.Feed, b.Paused)
+	}
+	t.paused = b.Paused
 	return b, nil
 }
 

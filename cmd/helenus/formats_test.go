@@ -57,7 +57,8 @@ DELETE FROM f.kinds USING TIMESTAMP 100 WHERE k = 2 AND c > 10 AND c < 15
 !snapshot -t first f
 GUEST
 MIGRATE
-CREATE CHANGEFEED waiting FOR f.people, f.dense
+CREATE CHANGEFEED waiting FOR f.kinds, f.people, f.dense WITH expiry = true AND columns = {'f.people': 'town'}
+ALTER CHANGEFEED waiting DROP f.kinds
 ALTER CHANGEFEED waiting PAUSE
 AGAIN
 DELETE FROM f.people WHERE id = 7

@@ -11,11 +11,16 @@ type FeedAction string
 
 // These are the actions, in the words of the statements.
 const (
-	CreateFeed FeedAction = "CREATE"
-	DropFeed   FeedAction = "DROP"
-	PauseFeed  FeedAction = "PAUSE"
-	ResumeFeed FeedAction = "RESUME"
-	RescanFeed FeedAction = "RESCAN"
+	CreateFeed   FeedAction = "CREATE"
+	DropFeed     FeedAction = "DROP"
+	PauseFeed    FeedAction = "PAUSE"
+	ResumeFeed   FeedAction = "RESUME"
+	RescanFeed   FeedAction = "RESCAN"
+	ResetFeed    FeedAction = "RESET"
+	ClaimFeed    FeedAction = "CLAIM"
+	AddToFeed    FeedAction = "ADD"
+	DropFromFeed FeedAction = "DROP TABLES"
+	SetFeed      FeedAction = "SET"
 )
 
 // FeedDef is a statement that creates, alters or drops a change feed. Feeds are not part of a Snapshot: the cluster's metadata hold them.

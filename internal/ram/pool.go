@@ -55,6 +55,14 @@ func (p *Pool) PacedBy(f func(bytes int)) *Pool {
 // paceStep is the number of bytes that a request may allocate between two calls of the function that PacedBy has set.
 const paceStep = 512 << 10
 
+// Limit returns the size of the pool in bytes.
+func (p *Pool) Limit() int {
+	if p == nil {
+		return Huge
+	}
+	return int(min(p.limit, Huge))
+}
+
 // Used returns the bytes that are taken.
 func (p *Pool) Used() int64 { return p.used.Load() }
 

@@ -12,14 +12,18 @@ func (p *place) feedKeywords() []string {
 		return []string{"NOT"}
 	case p.follows("IF", "NOT"):
 		return []string{"EXISTS"}
+	case p.follows("SET", "WITH", "AND") && p.begins("ALTER"):
+		return []string{"COLUMNS", "EXPIRY", "MAX_LAG", "SINK", "TOPIC_PREFIX"}
 	case p.follows("WITH", "AND"):
-		return []string{"DATACENTER", "ENVELOPE", "INITIAL_SCAN", "MAX_LAG"}
-	case p.follows("CHANGEFEED", "EXISTS", "FOR", ",", ".", "INTO", "=", "PAUSE", "RESUME", "RESCAN") || !p.begins("CREATE", "ALTER"):
+		return []string{"COLUMNS", "DATACENTER", "ENVELOPE", "EXPIRY", "INITIAL_SCAN", "MAX_LAG", "TOPIC_PREFIX"}
+	case p.follows("CHANGEFEED", "EXISTS", "FOR", ",", ".", "INTO", "=", "PAUSE", "RESUME", "RESCAN", "RESET", "CLAIM", "ADD") || p.has("DROP") || !p.begins("CREATE", "ALTER"):
 		return nil
-	case p.begins("ALTER"):
-		return []string{"PAUSE", "RESCAN", "RESUME"}
-	case p.has("WITH"):
+	case p.has("WITH") || p.has("SET"):
 		return []string{"AND"}
+	case p.has("ADD"):
+		return []string{"WITH"}
+	case p.begins("ALTER"):
+		return []string{"ADD", "CLAIM", "DROP", "PAUSE", "RESCAN", "RESET", "RESUME", "SET"}
 	case p.has("INTO"):
 		return []string{"WITH"}
 	case p.has("FOR"):
@@ -30,7 +34,7 @@ func (p *place) feedKeywords() []string {
 
 // feedObjects returns the kinds of objects whose name may come next in a statement about a change feed.
 func (p *place) feedObjects() []string {
-	if p.follows("FOR", ",") && !p.has("WITH") {
+	if p.follows("FOR", "ADD", "DROP", ",") && !p.has("WITH") && !p.has("SET") {
 		return []string{"table"}
 	}
 	return nil

@@ -3,6 +3,7 @@ package answer
 import (
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -17,6 +18,9 @@ const (
 	MaxRows  = 10_000
 	MaxBytes = 1 << 20
 )
+
+// ErrLarge says that an answer would exceed request.Read.RefuseAbove.
+var ErrLarge = errors.New("the answer is larger than the reader allows")
 
 // limitsOf returns the limits for the answer to a read: the number of live rows and the number of bytes at which the answer ends.
 func limitsOf(rd *request.Read) (rows, bytes int) {
@@ -40,7 +44,7 @@ func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, p merge
 		e.inPartition = 1
 	}
 	e.out = append(e.out, 0, 0, 0, 0, 0)
-	if p.GCBefore > 0 {
+	if p.GCBefore > 0 && rd.RefuseAbove == 0 { // a change feed must learn of the rows that have lapsed
 		p.Lapse = merge.LapseOf(l.Table, p.Now, longestTTL)
 	}
 	src = merge.PurgeIn(rd.Scratch, src, p)
@@ -87,6 +91,10 @@ func (e *encoder) makeRoom(r *row.Row) error {
 	n := len(r.Cells) * cellBytes
 	for i := range r.Cells {
 		n += len(r.Cells[i].Path) + len(r.Cells[i].Value)
+	}
+	// The reader decodes each cell, so a row of many small cells takes far more memory than its encoding.
+	if e.rd.RefuseAbove > 0 && max(n, len(r.Cells)*row.CellBytes/2) > e.rd.RefuseAbove {
+		return ErrLarge
 	}
 	err := e.tab.Fit(len(e.out) + n)
 	if err == nil && n > row.SmallRow {

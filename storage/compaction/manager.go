@@ -36,6 +36,8 @@ type Options struct {
 	Bootstrapping func() bool
 	// PurgeLimit can keep tombstones for longer than gc_grace_seconds.
 	PurgeLimit PurgeLimit
+	// ExpiryLimit, unless nil, returns a time in Unix seconds. Compactions leave a table's data alone that have expired after that time.
+	ExpiryLimit func(*schema.Table) int64
 	// LongestTTL returns the longest TTL that a table's values have had. If LongestTTL is nil, expired data are kept for as long as
 	// tombstones are.
 	LongestTTL func(table schema.UUID) int32
@@ -209,9 +211,17 @@ func (m *Manager) Notify(table schema.UUID) {
 
 func (m *Manager) now() time.Time { return m.opts.Now() }
 
+// purgeTime returns the time, in Unix seconds, as of which a table's data are purged.
+func (m *Manager) purgeTime(t *schema.Table) int64 {
+	if m.opts.ExpiryLimit == nil {
+		return m.now().Unix()
+	}
+	return min(m.now().Unix(), m.opts.ExpiryLimit(t))
+}
+
 // grace returns the rules that say which tombstones of the table t can be purged now.
 func (m *Manager) grace(t *schema.Table) merge.Purger {
-	return m.opts.PurgeLimit.Purger(t, m.now().Unix())
+	return m.opts.PurgeLimit.Purger(t, m.purgeTime(t))
 }
 
 // lapse returns the rule by which a table's expired data may be purged by age alone, without waiting for a repair.
@@ -219,7 +229,7 @@ func (m *Manager) lapse(t *schema.Table) merge.Lapse {
 	if m.opts.LongestTTL == nil {
 		return merge.Lapse{}
 	}
-	return merge.LapseOf(t, m.now().Unix(), m.opts.LongestTTL(t.ID))
+	return merge.LapseOf(t, m.purgeTime(t), m.opts.LongestTTL(t.ID))
 }
 
 // PurgeLimit returns a cutoff time in Unix seconds. A table's tombstones from that time or later must be kept, regardless of their age.

@@ -31,9 +31,10 @@ const (
 	V8  Version = 8  // transactional tables in the schema, and the votes on their transactions
 	V9  Version = 9  // encrypted files (storage/crypt)
 	V10 Version = 10 // change feeds in the metadata log, and their notices (storage/notice)
+	V11 Version = 11 // change feeds with altered tables, chosen columns, a topic prefix, expiries or exact keys
 
 	// Newest is the latest version that this program knows.
-	Newest = V10
+	Newest = V11
 )
 
 // NewerError says that a file or folder has a version that this program does not know.

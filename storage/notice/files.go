@@ -95,7 +95,8 @@ func (l *Log) Load(epoch uint64, feeds []Feed) {
 }
 
 func (s savedQueue) queue() *queue {
-	q := &queue{Feed: s.Feed, acked: s.Acked, inMemory: len(s.Tail), saved: true}
+	q := &queue{ID: s.ID, acked: s.Acked, inMemory: len(s.Tail), saved: true}
+	q.feed.Store(&s.Feed)
 	for i, start := range s.Bounds {
 		if q.chunks = append(q.chunks, chunk{start, start + uint64(len(s.Tail)), s.Tail}); i > 0 {
 			q.chunks[i-1].end, q.chunks[i-1].data = start, nil
@@ -228,7 +229,7 @@ func (l *Log) spill(q *queue) savedQueue {
 
 func (q *queue) snapshotLocked() savedQueue {
 	q.changed = false
-	s := savedQueue{Feed: q.Feed, Acked: q.acked, Tail: q.tail().data}
+	s := savedQueue{Feed: *q.feed.Load(), Acked: q.acked, Tail: q.tail().data}
 	s.Bounds, s.Orders = sliceutil.Map(q.chunks, func(c chunk) uint64 { return c.start }), sliceutil.Map(q.orders, func(o *order) Order { return o.Order })
 	if start := s.Bounds[0]; len(q.chunks) == 1 {
 		s.Bounds[0], s.Tail = q.acked, s.Tail[q.acked-start:]

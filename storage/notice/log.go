@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -72,7 +73,16 @@ func (l *Log) Active() bool { return l.queues.Load() != nil }
 
 // Follows reports whether the node takes notices for a table.
 func (l *Log) Follows(table schema.UUID) bool {
-	return slices.ContainsFunc(l.all(), func(q *queue) bool { return slices.Contains(q.Tables, table) })
+	return slices.ContainsFunc(l.all(), func(q *queue) bool { return slices.Contains(q.tables(), table) })
+}
+
+// HasOrder reports whether a queue has an order for the scan of a table.
+func (l *Log) HasOrder(table schema.UUID) bool {
+	return slices.ContainsFunc(l.all(), func(q *queue) bool {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		return slices.ContainsFunc(q.orders, func(o *order) bool { return o.Table == table })
+	})
 }
 
 // SetFeeds gives the node the feeds of the metadata at an epoch.
@@ -88,18 +98,24 @@ func (l *Log) SetFeeds(epoch uint64, feeds []Feed) {
 	}
 }
 
+// Rewound is the epoch of a node that was set back to a snapshot. Its metadata hold even where its queues are newer.
+const Rewound = math.MaxUint64
+
 // follow returns the queues of the given feeds. It keeps a queue whose feed is newer than the epoch, because a starting node may not have
 // applied all of its metadata yet.
 func follow(old []*queue, epoch uint64, feeds []Feed) []*queue {
 	next := sliceutil.Filter(old, func(q *queue) bool {
-		return q.Epoch > epoch || slices.ContainsFunc(feeds, func(f Feed) bool { return f.ID == q.ID })
+		return q.feed.Load().Epoch > epoch || slices.ContainsFunc(feeds, func(f Feed) bool { return f.ID == q.ID })
 	})
 	for _, f := range feeds {
-		if sliceutil.Find(next, func(q *queue) bool { return q.ID == f.ID }) == nil {
-			q := newQueue(f)
+		switch q := sliceutil.Find(next, func(q *queue) bool { return q.ID == f.ID }); {
+		case q == nil:
+			q = newQueue(f)
 			if next = append(next, q); f.Expected {
 				q.orderAllLocked(Missed)
 			}
+		case f.Revision > q.feed.Load().Revision || epoch == Rewound:
+			q.setFeed(f)
 		}
 	}
 	return next
@@ -114,7 +130,7 @@ func (l *Log) Add(ms []request.Mutation, w *Write) {
 			if ms[i].Table == nil {
 				continue
 			}
-			if table := slices.Index(q.Tables, ms[i].Table.ID); table >= 0 {
+			if table := slices.Index(q.tables(), ms[i].Table.ID); table >= 0 {
 				l.add(q, &ms[i], table, w.of(i), int64(len(all)))
 			}
 		}
@@ -143,7 +159,7 @@ const minMemory = 4 * maxHiddenBytes
 func (l *Log) Announce(table schema.UUID, why Cause) (end func(), err error) {
 	var shows []func()
 	for _, q := range l.all() {
-		if !slices.Contains(q.Tables, table) {
+		if !slices.Contains(q.tables(), table) {
 			continue
 		}
 		q.mu.Lock()

@@ -50,8 +50,7 @@ func appendBytes(dst, b []byte) []byte {
 func Each(b []byte, f func(*Notice) error) error {
 	var n Notice
 	for r := (row.Reader{B: b}); len(r.B) > 0; {
-		n = Notice{Table: int(min(r.Uvarint(), maxTables)), Kind: Kind(r.Byte()), Key: r.Bytes(), Part: r.Bytes()}
-		if r.Bad || n.Kind > UnlistedRange {
+		if n = decode(&r); r.Bad || n.Kind > UnlistedRange {
 			return row.ErrEncoding
 		}
 		if err := f(&n); err != nil {
@@ -59,6 +58,19 @@ func Each(b []byte, f func(*Notice) error) error {
 		}
 	}
 	return nil
+}
+
+// Skip returns what follows the notices that begin within the first so many bytes.
+func Skip(b []byte, bytes int) []byte {
+	r := row.Reader{B: b}
+	for len(r.B) > 0 && len(b)-len(r.B) < bytes {
+		decode(&r)
+	}
+	return r.B
+}
+
+func decode(r *row.Reader) Notice {
+	return Notice{Table: int(min(r.Uvarint(), maxTables)), Kind: Kind(r.Byte()), Key: r.Bytes(), Part: r.Bytes()}
 }
 
 // maxTables is more than the number of tables that a feed can have.

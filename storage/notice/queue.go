@@ -3,14 +3,17 @@ package notice
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // Feed is what a replica knows of a change feed.
 type Feed struct {
-	ID     schema.UUID   `json:"id"`
-	Tables []schema.UUID `json:"tables"`
+	ID schema.UUID `json:"id"`
+	// Tables has the zero id in the place of a table that the feed no longer follows. Revision grows with each change of the list.
+	Tables   []schema.UUID `json:"tables"`
+	Revision int           `json:"revision,omitempty"`
 	// Epoch is the epoch of the metadata in which the feed began.
 	Epoch uint64 `json:"epoch"`
 	// Expected says that the feed's runner relies on this replica to have all notices since then.
@@ -47,7 +50,9 @@ type order struct {
 
 // queue holds the notices and orders of one feed.
 type queue struct {
-	Feed
+	ID schema.UUID
+	// feed is replaced when the feed's tables change.
+	feed atomic.Pointer[Feed]
 
 	mu sync.Mutex // guards the rest
 	// chunks are in order, and the last one takes new notices. The list is never empty.
@@ -58,11 +63,24 @@ type queue struct {
 	inMemory  int
 	orders    []*order
 	lastOrder uint64
-	// changed is true if the queue differs from its last checkpoint. saved is true once it has had a checkpoint.
+	// changed is true if the queue differs from its last checkpoint. saved is true once a checkpoint has had its present tables.
 	changed, saved bool
 }
 
-func newQueue(f Feed) *queue { return &queue{Feed: f, chunks: []chunk{{}}, changed: true} }
+func newQueue(f Feed) *queue {
+	q := &queue{ID: f.ID, chunks: []chunk{{}}}
+	q.setFeed(f)
+	return q
+}
+
+func (q *queue) setFeed(f Feed) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.feed.Store(&f)
+	q.changed, q.saved = true, false
+}
+
+func (q *queue) tables() []schema.UUID { return q.feed.Load().Tables }
 
 func (q *queue) tail() *chunk { return &q.chunks[len(q.chunks)-1] }
 
@@ -96,7 +114,7 @@ func (q *queue) giveUpLocked() {
 }
 
 func (q *queue) orderAllLocked(why Cause) {
-	for _, t := range q.Tables {
+	for _, t := range q.tables() {
 		q.showLocked(q.hideLocked(Order{t, why}))
 	}
 }

@@ -35,6 +35,9 @@ func (rd *Reader) Answer(ctx context.Context, dst []byte, r *request.Read, st *t
 		if err == nil || own.Err() == nil {
 			return b, err
 		}
+		if !own.Refused() && r.RefuseAbove > 0 {
+			return dst, answer.ErrLarge
+		}
 		least := 0
 		if !own.Refused() {
 			least, a.read.Memory = ram.Huge, ram.Account{}

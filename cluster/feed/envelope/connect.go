@@ -74,6 +74,8 @@ func connectSchemas(s *shape) (key, value []byte) {
 	source := connectSchema{Type: "struct", Name: "io.helenus.Source", Field: "source", Fields: []connectSchema{
 		{Type: "string", Field: "keyspace"}, {Type: "string", Field: "table"}, {Type: "int64", Field: "term"}, {Type: "int64", Field: "seq"},
 		{Type: "boolean", Field: "static", Optional: true}, {Type: "int64", Field: "expires", Optional: true},
+		{Type: "int64", Field: "row_expires", Optional: true}, connectType(types.MapOf(types.TText, types.TBigint, true), "column_expires"),
+		{Type: "string", Field: "cluster", Optional: true}, {Type: "int64", Field: "ts_us", Optional: true}, {Type: "string", Field: "key", Optional: true},
 	}}
 	whole := connectSchema{Type: "struct", Name: s.topic + ".Envelope", Fields: []connectSchema{
 		columns(s.columns, ".Value", "before"), columns(s.columns, ".Value", "after"), source, {Type: "string", Field: "op"}, {Type: "string", Field: "range", Optional: true},
@@ -103,7 +105,7 @@ func appendConnect(b []byte, t *types.Type, v []byte) []byte {
 	case types.Decimal, types.Varint:
 		return types.AppendJSONString(b, string(t.AppendText(nil, v)))
 	case types.List, types.Set, types.Vector, types.Map, types.Tuple, types.UDT:
-		return appendParts(b, t, partsOf(t, v))
+		return appendParts(b, t, partsOf(t, v), appendConnect)
 	}
 	return appendValue(b, t, v)
 }
@@ -126,7 +128,7 @@ func partsOf(t *types.Type, v []byte) (parts [][]byte) {
 	return parts
 }
 
-func appendParts(b []byte, t *types.Type, parts [][]byte) []byte {
+func appendParts(b []byte, t *types.Type, parts [][]byte, value valueFormat) []byte {
 	// The converter expects an object for a map whose keys are strings, and a list of pairs for any other map.
 	isStruct := t.Kind == types.Tuple || t.Kind == types.UDT
 	isObject := isStruct || t.Kind == types.Map && connectType(t.Elems[0], "").Type == "string"
@@ -138,16 +140,16 @@ func appendParts(b []byte, t *types.Type, parts [][]byte) []byte {
 		}
 		switch {
 		case isStruct:
-			b = appendConnect(append(types.AppendJSONString(b, fieldName(t, i)), ':'), t.Elems[i], parts[i])
+			b = value(append(types.AppendJSONString(b, fieldName(t, i)), ':'), t.Elems[i], parts[i])
 		case t.Kind != types.Map:
-			b = appendConnect(b, t.Elems[0], parts[i])
+			b = value(b, t.Elems[0], parts[i])
 		case isObject && len(parts[i]) == 0:
-			b, i = appendConnect(append(b, `"":`...), t.Elems[1], parts[i+1]), i+1
+			b, i = value(append(b, `"":`...), t.Elems[1], parts[i+1]), i+1
 		case isObject:
-			b, i = appendConnect(append(appendConnect(b, t.Elems[0], parts[i]), ':'), t.Elems[1], parts[i+1]), i+1
+			b, i = value(append(value(b, t.Elems[0], parts[i]), ':'), t.Elems[1], parts[i+1]), i+1
 		default:
-			b = append(appendConnect(append(b, '['), t.Elems[0], parts[i]), ',')
-			b, i = append(appendConnect(b, t.Elems[1], parts[i+1]), ']'), i+1
+			b = append(value(append(b, '['), t.Elems[0], parts[i]), ',')
+			b, i = append(value(b, t.Elems[1], parts[i+1]), ']'), i+1
 		}
 	}
 	return append(b, brackets[1])

@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -44,30 +45,41 @@ type Change struct {
 	// Row has the clustering, and the live cells unless the row is deleted. It is nil for a range and for a truncation.
 	Row   *row.Row
 	Slice row.Slice
+	// Written is the timestamp of the newest write or deletion that the row has had, or nil if the replicas have none.
+	Written *int64
 }
 
 // Message is a message for a sink.
 type Message struct {
 	Op    Op
 	Topic string
+	Seq   uint64
 	// Partition is the partition key. It is nil for a message that goes to each partition of a topic.
 	Partition []byte
-	// Key and Value are JSON. Value is nil for a deleted row in the envelope Row.
+	// Key and Value are JSON. Value is nil for a deleted row in the envelope Row. Key is nil for a range in the envelope Debezium, and
+	// a sink with keys must leave that message out: Debezium's transform would take it for the deletion of a row.
 	Key, Value []byte
 	// Tombstone asks Kafka for a second record without a value, so that a compacted topic forgets the key.
 	Tombstone bool
+	// Ambiguous says that another message about the same row may have another key, or that another row may have this key.
+	Ambiguous bool
 	// Covers lists the topics for which a mark speaks.
 	Covers []string
 }
 
 // Encoder makes the messages of one term of a feed, and numbers them. It is not safe for concurrent use.
 type Encoder struct {
-	Feed, Envelope string
-	Term           uint64
+	// Stem is what the names of all topics begin with, and Cluster is the id of the cluster.
+	Stem, Cluster, Envelope string
+	// Columns and ExactKeys are the fields of metadata.Feed.
+	Columns   map[string][]string
+	ExactKeys []schema.UUID
+	Term      uint64
 	// Seq is the number of the last message.
 	Seq uint64
 
 	shapes map[shapeKey]*shape
+	buffer []byte
 }
 
 type shapeKey struct {
@@ -80,13 +92,27 @@ type shape struct {
 	table        *schema.Table
 	topic        string
 	key, columns []*schema.Column
+	// needsExact is the result of NeedsExactKeys, and exact says whether the table has such keys.
+	needsExact, exact bool
+	// inexactValues says that the values in "before" and "after" may not identify a row, which a webhook has no key for.
+	inexactValues bool
 	// keySchema and valueSchema are set only for Debezium.
 	keySchema, valueSchema []byte
 }
 
-// Topics returns the topics of a table: that of its rows, and that of its static columns if it has any.
+// HasStaticTopic reports whether a table has static columns, or has had any. After the last one is dropped, the consumer must still remove them.
+func HasStaticTopic(t *schema.Table) bool {
+	for _, d := range t.Dropped {
+		if d.Column.Kind == schema.Static {
+			return true
+		}
+	}
+	return len(t.Static) > 0
+}
+
+// Topics returns the topics of a table. The second one, if any, is for its static columns.
 func (e *Encoder) Topics(t *schema.Table) []string {
-	if len(t.Static) == 0 {
+	if !HasStaticTopic(t) {
 		return []string{e.shapeOf(t, false).topic}
 	}
 	return []string{e.shapeOf(t, false).topic, e.shapeOf(t, true).topic}
@@ -97,10 +123,15 @@ func (e *Encoder) shapeOf(t *schema.Table, static bool) *shape {
 	if s := e.shapes[at]; s != nil && s.table == t {
 		return s
 	}
-	s := &shape{table: t, topic: e.Feed + "." + t.Keyspace + "." + t.Name, key: slices.Concat(t.PartitionKey, t.Clustering)}
+	s := &shape{table: t, topic: e.Stem + "." + t.Keyspace + "." + t.Name, key: slices.Concat(t.PartitionKey, t.Clustering)}
 	if s.columns = slices.Concat(s.key, t.Regular); static {
 		s.topic, s.key, s.columns = s.topic+".static", t.PartitionKey, slices.Concat(t.PartitionKey, t.Static)
 	}
+	if chosen, limited := e.Columns[t.Keyspace+"."+t.Name]; limited {
+		s.columns = sliceutil.Filter(s.columns, func(c *schema.Column) bool { return slices.Contains(s.key, c) || slices.Contains(chosen, c.Name) })
+	}
+	s.inexactValues = NeedsExactKeys(t, Debezium)
+	s.needsExact, s.exact = NeedsExactKeys(t, e.Envelope), slices.Contains(e.ExactKeys, t.ID)
 	if e.Envelope == Debezium {
 		s.keySchema, s.valueSchema = connectSchemas(s)
 	}
@@ -115,24 +146,30 @@ func (e *Encoder) shapeOf(t *schema.Table, static bool) *shape {
 func (e *Encoder) Encode(c *Change) Message {
 	s := e.shapeOf(c.Table, c.Static)
 	e.Seq++
-	m := Message{Op: c.Op, Topic: s.topic, Partition: c.Key, Tombstone: c.Op == Deleted && e.Envelope == Debezium}
-	if c.Row == nil {
+	m := Message{Op: c.Op, Topic: s.topic, Seq: e.Seq, Partition: c.Key, Tombstone: c.Op == Deleted && e.Envelope == Debezium}
+	switch {
+	case c.Row != nil:
+		m.Key, m.Ambiguous = e.rowKey(c, s)
+	case e.Envelope != Debezium:
 		m.Key = rangeKey(c)
-	} else if e.Envelope == Debezium {
-		m.Key = withSchema(s.keySchema, appendRow(nil, c, s.key, appendConnect))
-	} else {
-		m.Key = appendRow(nil, c, s.key, appendKey)
+	case c.Op == Truncated:
+		m.Key = withSchema([]byte(`{"type":"string"}`), types.AppendJSONString(nil, string(rangeKey(c))))
 	}
+	b := e.buffer[:0]
 	switch {
 	case e.Envelope == Debezium:
-		m.Value = withSchema(s.valueSchema, e.appendEnvelope(nil, c, s, appendConnect))
-		if c.Row == nil {
-			m.Key = withSchema([]byte(`{"type":"string"}`), types.AppendJSONString(nil, string(m.Key)))
-		}
+		b = append(append(append(b, `{"schema":`...), s.valueSchema...), `,"payload":`...)
+		b = append(e.appendEnvelope(b, c, s, appendConnect), '}')
 	case e.Envelope == JSON:
-		m.Value = e.appendEnvelope(nil, c, s, appendValue)
-	case c.Op != Deleted:
-		m.Value = appendRow(nil, c, s.columns, appendValue)
+		b = e.appendEnvelope(b, c, s, appendValue)
+	case c.Op == Deleted:
+		return m
+	default:
+		b = appendRow(b, c, s.columns, appendValue)
+	}
+	const largestBuffer = 64 << 10
+	if m.Value = b; cap(b) <= largestBuffer {
+		m.Value, e.buffer = slices.Clone(b), b
 	}
 	return m
 }
@@ -169,30 +206,23 @@ func (e *Encoder) appendEnvelope(b []byte, c *Change, s *shape, value valueForma
 	if c.Static {
 		b = append(b, `,"static":true`...)
 	}
-	if at := firstExpiry(c); at != row.NoLocal {
-		b = strconv.AppendInt(append(b, `,"expires":`...), at, 10)
+	b = e.appendCluster(appendExpiries(b, c, s))
+	if c.Written != nil {
+		b = strconv.AppendInt(append(b, `,"ts_us":`...), *c.Written, 10)
+	}
+	if c.Row != nil && s.inexactValues {
+		b = types.AppendJSONString(append(b, `,"key":`...), string(appendRow(nil, canonical(c), s.key, appendExactKey)))
 	}
 	return append(b, "}}"...)
+}
+
+func (e *Encoder) appendCluster(b []byte) []byte {
+	return append(append(append(b, `,"cluster":"`...), e.Cluster...), '"')
 }
 
 func (e *Encoder) appendPlace(b []byte) []byte {
 	b = strconv.AppendUint(append(b, `"term":`...), e.Term, 10)
 	return strconv.AppendUint(append(b, `,"seq":`...), e.Seq, 10)
-}
-
-// firstExpiry returns when the first part of a live row expires, in Unix seconds, or row.NoLocal.
-func firstExpiry(c *Change) int64 {
-	at := row.NoLocal
-	if c.Op != Updated && c.Op != Scanned {
-		return at
-	}
-	if c.Row.Liveness.TTL > 0 {
-		at = c.Row.Liveness.Expiry
-	}
-	for i := range c.Row.Cells {
-		at = min(at, c.Row.Cells[i].Local)
-	}
-	return at
 }
 
 // appendRow appends an object with the given columns of a change.
@@ -226,12 +256,19 @@ func appendRange(b []byte, c *Change, value valueFormat) []byte {
 	return append(b, '}')
 }
 
-// Mark returns a resolved mark for the given tables.
-func (e *Encoder) Mark(at time.Time, level string, tables []*schema.Table) Message {
+// MarkTopic returns the topic of the resolved marks.
+func (e *Encoder) MarkTopic() string { return e.Stem + ".resolved" }
+
+// Mark returns a resolved mark for the given tables. Unless "expired" is 0, all expiries up to that time have been sent.
+func (e *Encoder) Mark(at time.Time, level string, expired int64, tables []*schema.Table) Message {
 	e.Seq++
-	m := Message{Op: Resolved, Topic: e.Feed + ".resolved", Key: []byte(`["resolved"]`)}
-	m.Value = at.UTC().AppendFormat([]byte(`{"op":"resolved","resolved":"`), "2006-01-02T15:04:05.000000Z")
-	m.Value = append(e.appendPlace(append(m.Value, `","level":"`+level+`","source":{`...)), "}}"...)
+	m := Message{Op: Resolved, Topic: e.MarkTopic(), Seq: e.Seq, Key: []byte(`["resolved"]`)}
+	b := at.UTC().AppendFormat([]byte(`{"op":"resolved","resolved":"`), "2006-01-02T15:04:05.000000Z")
+	b = append(e.appendCluster(e.appendPlace(append(b, `","level":"`+level+`","source":{`...))), '}')
+	if expired != 0 {
+		b = strconv.AppendInt(append(b, `,"expired":`...), expired, 10)
+	}
+	m.Value = append(b, '}')
 	for _, t := range tables {
 		m.Covers = append(m.Covers, e.Topics(t)...)
 	}

@@ -218,7 +218,7 @@ func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind by
 		rd = &asIs
 	}
 	b, err := r.Answer(ctx, dst, rd)
-	if err == nil && rd.RefuseAbove > 0 && len(b)-len(dst) > rd.RefuseAbove {
+	if errors.Is(err, answer.ErrLarge) || err == nil && rd.RefuseAbove > 0 && len(b)-len(dst) > rd.RefuseAbove {
 		return dst, ErrLargeAnswer
 	}
 	return b, err

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"encoding/json"
-	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -27,6 +26,9 @@ type consumer struct {
 	downUntil time.Time
 	// slow is the longest time that a batch takes.
 	slow time.Duration
+	sinkLimits
+	// keyed, unless nil, takes the rows in place of this consumer.
+	keyed keyedCopy
 	// canDie says that a node may die for good, with writes that only it has.
 	canDie bool
 
@@ -36,6 +38,8 @@ type consumer struct {
 	least map[cell]int64
 	// resolved is the time of the newest mark, and complete is that of the newest one of the level ALL.
 	resolved, complete time.Time
+	// expired is the time up to which the newest mark covers the expiries.
+	expired int64
 }
 
 func newConsumer(f *fed, seen map[string]int) *consumer {
@@ -46,68 +50,6 @@ func newConsumer(f *fed, seen map[string]int) *consumer {
 	}
 }
 
-// simulatedSink is the connection of one runner to the consumer.
-type simulatedSink struct {
-	*consumer
-	on *member
-	// connection is the number that the consumer has given this connection. life counts the calls of Close.
-	connection, life int
-}
-
-var errSink = errors.New("the sink has failed")
-
-// call runs work at the consumer after a while. The work may be done although the runner gets an error, and even after it has got that error.
-func (s *simulatedSink) call(work func() error, done func(error)) {
-	w, life, of := s.world, s.life, s.on.feeds
-	delay := time.Duration(w.Rand().Int64N(int64(s.slow)))
-	reply := func(err error) {
-		if s.on.host.Up() && s.on.feeds == of {
-			s.on.host.AfterFunc(time.Millisecond, func() {
-				if s.life == life {
-					done(err)
-				}
-			})
-		}
-	}
-	switch rough := s.downUntil.After(w.Now().Add(-10 * time.Second)); {
-	case s.downUntil.After(w.Now()):
-		reply(errSink)
-	case rough && w.Rand().IntN(20) == 0:
-		reply(errSink)
-		w.After(delay*5, func() { _ = work() }) // nobody waits for the result any more
-	case rough && w.Rand().IntN(60) == 0: // another runner may have taken over by then
-		w.After(8*time.Second, func() { reply(work()) })
-	default:
-		w.After(delay, func() { reply(work()) })
-	}
-}
-
-func (s *simulatedSink) Open(done func(error)) {
-	life := s.life
-	s.call(func() error {
-		if s.opened++; s.life == life {
-			s.connection = s.opened
-		}
-		return nil
-	}, done)
-}
-
-func (s *simulatedSink) Close() { s.life++ }
-
-func (s *simulatedSink) Send(batch []envelope.Message, done func(error)) {
-	connection := s.connection
-	s.call(func() error {
-		if s.fences && connection != s.opened {
-			s.seen["batches that the sink has fenced"]++
-			return errSink
-		}
-		for i := range batch {
-			s.take(batch[i].Value)
-		}
-		return nil
-	}, done)
-}
-
 // message is a message in the envelope "json".
 type message struct {
 	Op            envelope.Op
@@ -115,6 +57,7 @@ type message struct {
 	Range         struct{ Start, End bound }
 	Resolved      time.Time
 	Level         string
+	Expired       int64
 	Source        struct {
 		Term, Seq uint64
 		Static    bool
@@ -131,8 +74,9 @@ func (b bound) admits(row, side int) bool {
 	return b.Key.C == nil || (row-*b.Key.C)*side > 0 || row == *b.Key.C && b.Inclusive
 }
 
-func (c *consumer) take(value []byte) {
+func (c *consumer) take(sent *envelope.Message) {
 	var m message
+	value := sent.Value
 	if err := json.Unmarshal(value, &m); err != nil {
 		c.t.Fatalf("%s: %v", value, err)
 	}
@@ -146,6 +90,10 @@ func (c *consumer) take(value []byte) {
 	c.world.Note("the consumer gets %s", value)
 	c.term, c.seq = m.Source.Term, m.Source.Seq
 	c.seen["messages "+string(m.Op)+" "+m.Level]++
+	if c.keyed != nil && m.Op != envelope.Resolved {
+		c.keyed.take(sent)
+		return
+	}
 	at, v := cell{m.After.K + m.Before.K, m.After.C + m.Before.C}, int64(m.After.V+m.After.S)
 	if m.Source.Static {
 		at.row = static
@@ -196,7 +144,7 @@ func (c *consumer) advance(at cell, timestamp int64, value []byte) {
 
 // checkMark checks that each row reflects the writes that were acknowledged before a mark.
 func (c *consumer) checkMark(m *message) {
-	c.resolved = m.Resolved
+	c.resolved, c.expired = m.Resolved, m.Expired
 	if c.got.reads++; m.Level == "ALL" {
 		c.complete = m.Resolved
 	}

@@ -73,6 +73,10 @@ type feedSetup struct {
 	space int64
 	// batch is feed.Options.Batch. Under a small one, the replicas refuse some answers, and a round sends several batches.
 	batch int
+	// memory is feed.Options.Memory. With 0, a runner has no timers for TTLs, and finds all expiries by sweeps.
+	memory int
+	// with has further options of the feed.
+	with []schema.Property
 }
 
 // newFed starts the cluster that a seed draws, with a table that has no feed yet.
@@ -88,6 +92,7 @@ func newFed(r *testRing, seed uint64, setup feedSetup, seen map[string]int) *fed
 	}
 	r.more, r.configure = []*schema.Table{f.table}, func(n *node, o *storage.Options) {
 		s := n.member.machine.State()
+		o.Compaction.ExpiryLimit = func(t *schema.Table) int64 { return feed.ExpiryLimit(n.metadata(), n.self.ID, t) }
 		if o.Feeds = (storage.FeedOptions{Feeds: feed.Queues(s, n.self), Epoch: s.Epoch, Space: f.space}); f.forgets {
 			o.Sync = storage.SyncPeriodic
 		}
@@ -116,15 +121,23 @@ func feedOf(t *testing.T, seed uint64, seen map[string]int) tally {
 		batch: []int{0, 1000}[random.IntN(2)],
 	}, seen)
 	defer f.close()
-	f.load()
+	if random.IntN(3) == 0 {
+		f.consumer.sinkLimits = drawLimits(f)
+	}
+	f.load(f.write)
+	f.shake(moves)
+	return f.end()
+}
+
+// shake runs the load, while the ring changes or the network loses messages.
+func (f *fed) shake(moves bool) {
 	if moves {
 		f.change()
 	} else {
-		f.world.Faults.Drop = random.Float64() * 0.02
+		f.world.Faults.Drop = f.world.Rand().Float64() * 0.02
 		f.run(competing)
 		f.world.Faults.Drop = 0
 	}
-	return f.end()
 }
 
 // serve gives a node its part in the feed.
@@ -132,13 +145,14 @@ func (f *fed) serve(m *member) {
 	state := func() *metadata.State { return cmp.Or(f.lagging[m], m.machine.State()) }
 	post := func(run func()) { m.host.AfterFunc(0, run) }
 	m.feeds = feed.New(m.host, feed.Options{
-		Self: m.self.ID, State: state, Placement: func(*schema.Table) *ring.Placement { return m.placement() }, Table: f.tableOf,
+		Self: m.self.ID, State: state, Placement: func(*schema.Table) *ring.Placement { return m.placement() },
+		Table: func(id schema.UUID) *schema.Table { return state().Schema.ByID.At(id) },
 		Token: token.Murmur3{}.Token, Alive: m.Alive, Serving: func() bool { return !m.away && !m.left }, Trusted: m.host.Now,
 		Propose: func(c *metadata.FeedChange, done func(metadata.Outcome, error)) {
 			m.propose(&metadata.Command{Feed: c}, func(o metadata.Outcome) { post(func() { done(o, nil) }) })
 		},
 		Level: m.coord.StartLevelling, Sink: func(*metadata.Feed) feed.Sink { return &simulatedSink{consumer: f.consumer, on: m} },
-		Batch: f.batch, Post: post, Spawn: func(run func()) { run() },
+		Batch: f.batch, Memory: f.memory, Post: post, Spawn: func(run func()) { run() },
 		Notices: m.engine.Notices(), SyncLog: m.engine.Sync, Await: m.await, Fence: m.fence, Log: m.logger(),
 	})
 	for _, v := range feed.Verbs {
@@ -148,12 +162,12 @@ func (f *fed) serve(m *member) {
 }
 
 // load schedules the writes, the statements and the faults.
-func (f *fed) load() {
+func (f *fed) load(write func()) {
 	w, random := f.world, f.world.Rand()
 	quiet := []int{0, 4, 12}[random.IntN(3)] // so many writes are left out for each one that is made
 	for at := time.Duration(0); at < competing; at += time.Duration(random.IntN(60)) * time.Millisecond {
 		if at < 2*time.Second || random.IntN(1+quiet) == 0 {
-			w.After(at, f.write)
+			w.After(at, write)
 		}
 	}
 	w.After(time.Duration(random.IntN(4000))*time.Millisecond, func() { f.state(schema.CreateFeed) })
@@ -175,15 +189,20 @@ func (f *fed) state(action schema.FeedAction) {
 	if len(serving) == 0 {
 		return
 	}
-	m := serving[f.world.Rand().IntN(len(serving))]
-	c, _ := feed.Plan(m.machine.State(), &schema.FeedDef{ // a node that is behind may refuse the statement
+	f.execute(serving[f.world.Rand().IntN(len(serving))], &schema.FeedDef{
 		Action: action, Name: "f", If: true, Sink: "s", HasSink: true, Tables: []schema.FeedTable{{Keyspace: "ks", Name: f.table.Name}},
-		With: []schema.Property{{Name: "initial_scan", Value: fmt.Sprint(f.initialScan)}, {Name: "datacenter", Value: home}},
-	}, feed.Site{
-		Self: m.self, Now: m.host.Now(), NewID: m.replica.opts.NewID(), Sinks: map[string]bool{"s": false},
+		With: append([]schema.Property{{Name: "initial_scan", Value: fmt.Sprint(f.initialScan)}, {Name: "datacenter", Value: home}}, f.with...),
+	})
+}
+
+// execute tries a statement about the feed once. A node that is behind may refuse it.
+func (f *fed) execute(m *member, d *schema.FeedDef) {
+	c, err := feed.Plan(m.machine.State(), d, feed.Site{
+		HasExactKeys: func() bool { return true },
+		Self:         m.self, Now: m.host.Now(), NewID: m.replica.opts.NewID(), Sinks: map[string]bool{"s": false},
 		Placement: func(*schema.Table) *ring.Placement { return m.placement() },
 	})
-	if c != nil && c.Next != nil {
+	if c != nil && err == nil {
 		m.propose(&metadata.Command{Feed: c}, func(metadata.Outcome) {})
 	}
 }
@@ -214,8 +233,8 @@ func (f *fed) trouble() {
 	case kind < 9:
 		f.state([]schema.FeedAction{schema.PauseFeed, schema.RescanFeed}[random.IntN(2)])
 		w.After(time.Duration(random.IntN(3000))*time.Millisecond, func() { f.state(schema.ResumeFeed) })
-	case kind < 10 && random.IntN(4) == 0:
-		if err := m.engine.Notices().OrderAll([]notice.Cause{notice.Lost, notice.Restored}[random.IntN(2)]); err != nil {
+	case kind < 10 && random.IntN(2) == 0:
+		if err := m.engine.Notices().OrderAll([]notice.Cause{notice.Lost, notice.Restored, notice.Missed, notice.Missed}[random.IntN(4)]); err != nil {
 			f.t.Error(err)
 		}
 		w.After(2*time.Second, func() { f.state(schema.ResumeFeed) })
@@ -345,29 +364,41 @@ func (f *fed) checkEnd() {
 	f.t.Error(differs)
 }
 
-// stored merges what the replicas of the feed's home have. Unlike a read, it repairs nothing.
+// stored returns the values of the table.
 func (f *fed) stored() map[cell]int64 {
-	out, layout := map[cell]int64{}, row.NewLayout(f.table)
+	out := map[cell]int64{}
+	f.eachStored(f.table, func(key int, r *row.Row) {
+		at := cell{key, static}
+		if len(r.Clustering) > 0 {
+			at.row = int(types.Int32(r.Clustering[0]))
+		}
+		out[at] = int64(types.Int32(r.Cells[0].Value))
+	})
+	return out
+}
+
+// eachStored merges what the replicas of the feed's home have, and visits the live rows and static rows. Unlike a read, it repairs nothing.
+func (f *fed) eachStored(t *schema.Table, visit func(key int, r *row.Row)) {
+	layout := row.NewLayout(t)
 	for key := range fedKeys {
-		rd := &request.Read{Table: f.table, Keys: [][]byte{intBytes(key)}, Now: f.world.Now().Unix()}
+		rd := &request.Read{Table: t, Keys: [][]byte{intBytes(key)}, Now: f.world.Now().Unix()}
 		var answers []*answer.Answer
 		for _, m := range f.serving() {
 			if !m.left && m.self.DC == home && ring.Has(m.placement().Replicas(token.Murmur3{}.Token(rd.Keys[0])), m.self.ID) {
-				answers = append(answers, must(answer.Decode(must(m.engine.Answer(m.life, nil, rd)), f.table)))
+				answers = append(answers, must(answer.Decode(must(m.engine.Answer(m.life, nil, rd)), t)))
 			}
 		}
-		it := row.LiveFilter(merge.Rows(f.t.Context(), layout, must(answer.Merge(layout, answers, false)).Source()), f.table, rd.Now)
+		it := row.LiveFilter(merge.Rows(f.t.Context(), layout, must(answer.Merge(layout, answers, false)).Source()), t, rd.Now)
 		for it.NextPartition() {
 			if s := it.Static(); s != nil {
-				out[cell{key, static}] = int64(types.Int32(s.Cells[0].Value))
+				visit(key, s)
 			}
 			for r := it.NextRow(); r != nil; r = it.NextRow() {
-				out[cell{key, int(types.Int32(r.Clustering[0]))}] = int64(types.Int32(r.Cells[0].Value))
+				visit(key, r)
 			}
 		}
 		it.Close()
 	}
-	return out
 }
 
 func must[T any](v T, err error) T {

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/feed"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -14,6 +15,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/notice"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // feedScenes are sequences of events that the random faults of TestFeeds seldom bring about. All of them concern the first row of the
@@ -80,6 +83,73 @@ var feedScenes = []struct {
 		}
 		f.run(3 * time.Second)
 		f.compactAll()
+	}},
+	{"the only replica of a row crashes with its notice", 3, feedSetup{}, func(f *fed) {
+		f.create()
+		holder := f.holder()
+		f.send(holder, &fedWrite{timestamp: 1000, level: cql.LocalOne, stays: true})
+		holder.crash()
+		f.awaitMark()
+		f.revive(holder)
+	}},
+	{"writes go on between the marks", 1, feedSetup{}, func(f *fed) {
+		f.create()
+		for i := range int64(120) {
+			f.writeOn(f.holder(), 1000+i)
+		}
+	}},
+	{"a node crashes while the sink fails", 3, feedSetup{}, func(f *fed) {
+		f.create()
+		holder := f.holder()
+		f.failSinkAt(1000)
+		holder.crash()
+		f.revive(holder)
+	}},
+	{"a former runner opens the sink again", 3, feedSetup{}, func(f *fed) {
+		f.consumer.fences = true
+		f.create()
+		former := f.runner()
+		f.failSinkAt(1000)
+		f.lagging[former] = former.machine.State()
+		former.host.Pause(15 * time.Second)
+		f.send(f.holder(former), &fedWrite{timestamp: 2000, level: cql.LocalQuorum})
+		f.run(18 * time.Second)
+		clear(f.lagging)
+	}},
+	{"a node is down for longer than max_lag", 3, feedSetup{purges: true, with: []schema.Property{{Name: "max_lag", Value: "20s"}}}, func(f *fed) {
+		f.create()
+		holder := f.holder()
+		f.writeOn(holder, 1000)
+		f.awaitMark()
+		f.awaitMark()
+		if err := holder.engine.Notices().Checkpoint(); err != nil {
+			f.t.Fatal(err)
+		}
+		holder.crash()
+		f.run(2 * time.Second)
+		f.send(f.serving()[0], &fedWrite{timestamp: 2000, deletes: true, level: cql.LocalQuorum})
+		deleted := f.world.Now().Unix()
+		f.await("the release of the tombstone", func() bool { return feed.PurgeLimit(f.newest, f.serving()[0].self.ID, f.table, row.NoLocal) > deleted })
+		f.run(time.Second)
+		f.compactAll()
+		f.revive(holder) // it brings the row back
+	}},
+	{"scans are ordered faster than they end", 1, feedSetup{batch: 1000}, func(f *fed) {
+		f.create()
+		for i := range fedKeys * fedRows {
+			f.send(f.holder(), &fedWrite{key: i / fedRows, first: i % fedRows, last: i % fedRows, timestamp: 1000, level: cql.LocalQuorum})
+		}
+		f.consumer.slow = 100 * time.Millisecond
+		var order func()
+		order = func() {
+			if err := f.holder().engine.Notices().OrderAll(notice.Missed); err != nil {
+				f.t.Error(err)
+			}
+			f.world.After(200*time.Millisecond, func() { order() })
+		}
+		order()
+		f.awaitMark()
+		order = func() {}
 	}},
 	{"a node leaves while the feed is paused", 1, feedSetup{}, func(f *fed) {
 		f.create()
@@ -152,6 +222,13 @@ func (f *fed) holder(except ...*member) *member {
 func (f *fed) writeOn(m *member, timestamp int64) {
 	f.send(m, &fedWrite{timestamp: timestamp, level: cql.LocalOne, stays: true})
 	f.run(10 * time.Millisecond)
+}
+
+// failSinkAt writes the row while the sink is down for a second, and returns in the middle of that second.
+func (f *fed) failSinkAt(timestamp int64) {
+	f.send(f.holder(), &fedWrite{timestamp: timestamp, level: cql.LocalQuorum})
+	f.consumer.downUntil = f.world.Now().Add(time.Second)
+	f.run(time.Second / 2)
 }
 
 func (f *fed) revive(members ...*member) {

@@ -71,7 +71,7 @@ func (m *member) open() {
 	ledger := &autorepair.Ledger{Self: m.self.ID, Partitioner: token.Murmur3{}, ByTime: func(*schema.Table) bool { return false }}
 	m.purgeLimit = func(t *schema.Table) (int64, bool) {
 		from, shared := ledger.PurgeLimit(t, m.placed.Load())
-		return feed.PurgeLimit(m.state.Load(), t, from), shared
+		return feed.PurgeLimit(m.state.Load(), m.self.ID, t, from), shared
 	}
 	m.end()
 	m.start()
@@ -124,6 +124,9 @@ func (m *member) applied(_, next *metadata.State, _ []schema.Event) {
 	m.cluster.reached(next, m)
 	if m.mover == nil {
 		return
+	}
+	if next.Schema.ByID.At(alteredTable) != m.tableOf(alteredTable) {
+		m.engine.SetSchema(m.ring.schemaWith(next))
 	}
 	m.engine.Notices().SetFeeds(next.Epoch, feed.Queues(next, m.self))
 	m.place(next)

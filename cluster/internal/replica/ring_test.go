@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/internal/transaction"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql"
@@ -196,7 +197,7 @@ func (n *node) start() {
 	}
 	e, err := storage.Open("data", o)
 	if err == nil {
-		_, err = e.Replay(schema.SnapshotOf(slices.Collect(maps.Values(n.ring.tables()))...))
+		_, err = e.Replay(n.ring.schemaWith(n.metadata()))
 	}
 	if err != nil {
 		n.ring.t.Fatal(err)
@@ -213,7 +214,7 @@ func (n *node) start() {
 		return schema.UUID(uuidOf(paxos.Ballot{Time: clock(), Node: [8]byte(n.self.ID[8:])}))
 	}
 	r := New(Options{
-		Engine: e, Host: n.self.ID, Micros: clock, Count: clock, Now: n.host.Now, Token: token.Murmur3{}.Token, Table: n.ring.tableOf, Placement: placement, DC: n.self.DC,
+		Engine: e, Host: n.self.ID, Micros: clock, Count: clock, Now: n.host.Now, Token: token.Murmur3{}.Token, Table: n.tableOf, Placement: placement, DC: n.self.DC,
 		Transactions: n.voterOptions(), HasTransactions: func() bool { return n.ring.lists != nil }, SyncVotes: n.ring.syncVotes,
 		NewID: newID, Alive: n.Alive, Send: func(to *ring.Node, _ schema.UUID, record []byte, done func(error)) {
 			m := messaging.Message{Verb: messaging.Write, Body: record, Timeout: n.coord.Timeouts().Write}
@@ -247,7 +248,7 @@ func (n *node) start() {
 	k.Start()
 	n.coord = coordinator.New(coordinator.Options{
 		Hints: keeper{k, n.ring}, Self: n.self, Replica: r, Net: n, Clock: n.host, Token: token.Murmur3{}.Token, Micros: clock, Random: n.host.Rand().Int64N,
-		Table: n.ring.tableOf, Placement: placement, NewID: newID, Fence: n.fence, MaxMessage: n.ring.maxMessage, Health: n, VotesSync: n.ring.syncVotes,
+		Table: n.tableOf, Placement: placement, NewID: newID, Fence: n.fence, MaxMessage: n.ring.maxMessage, Health: n, VotesSync: n.ring.syncVotes,
 		Held: func(t *schema.Table) request.Held { return storage.HeldBy(e, t.ID) }, PeerLacksPaxosRead: func() bool { return n.ring.olderPeers },
 	})
 	n.coord.Serve(n.host, func(f func()) { f() })
@@ -326,6 +327,33 @@ func (r *testRing) tableOf(id schema.UUID) *schema.Table {
 		r.byID = r.tables()
 	}
 	return r.byID[id]
+}
+
+// alteredTable is the id of the only table whose definition each node takes from its own metadata.
+var alteredTable = schema.UUID{0xa1}
+
+// metadata returns the metadata of a member, or nil for a node without a metadata log.
+func (n *node) metadata() *metadata.State {
+	if n.member == nil {
+		return nil
+	}
+	return n.member.state.Load()
+}
+
+func (n *node) tableOf(id schema.UUID) *schema.Table {
+	if id == alteredTable {
+		return n.metadata().Schema.ByID.At(id)
+	}
+	return n.ring.tableOf(id)
+}
+
+// schemaWith returns the schema for the engine of a node with the given metadata, which may be nil.
+func (r *testRing) schemaWith(s *metadata.State) *schema.Snapshot {
+	all := slices.Collect(maps.Values(r.tables()))
+	if s != nil && s.Schema.ByID.Has(alteredTable) {
+		all = append(all, s.Schema.ByID.At(alteredTable))
+	}
+	return schema.SnapshotOf(all...)
 }
 
 // Alive is a failure detector that takes a second to notice.

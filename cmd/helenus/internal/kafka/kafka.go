@@ -3,6 +3,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -26,14 +27,14 @@ const usualBatch, largestBatch = 1_000_000, 64 << 20
 
 // Connector returns the connector of a sink that is Kafka.
 func Connector(s *sinks.Settings) feed.Connector {
-	return func(ctx context.Context, t feed.Target) (feed.Connection, error) {
+	return func(ctx context.Context, t feed.Target) (_ feed.Connection, found feed.Topics, _ error) {
 		a, err := s.Read()
 		if err != nil {
-			return nil, err
+			return nil, found, err
 		}
 		options := []kgo.Opt{
 			kgo.SeedBrokers(s.Brokers...), kgo.ClientID("helenus"), kgo.TransactionalID("helenus." + t.Cluster + "." + t.Feed), kgo.DisableClientMetrics(),
-			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.ProducerBatchMaxBytes(largestBatch),
+			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.UnknownTopicRetries(0), kgo.ProducerBatchMaxBytes(largestBatch),
 		}
 		if a.TLS != nil {
 			options = append(options, kgo.DialTLSConfig(a.TLS))
@@ -48,28 +49,33 @@ func Connector(s *sinks.Settings) feed.Connector {
 		}
 		client, err := kgo.NewClient(options...)
 		if err != nil {
-			return nil, err
+			return nil, found, err
 		}
-		c := &connection{client: client, topics: topics{client: client, ends: map[string][]int64{}}}
+		c := &connection{client: client, topics: map[string]*topic{}, headers: []kgo.RecordHeader{{Key: clusterHeader, Value: []byte(t.Cluster)}}}
 		// Getting the producer's id makes the broker refuse all earlier producers of the feed.
 		err = c.within(ctx, func() error {
 			if err := client.Ping(ctx); err != nil {
 				return err
 			}
-			_, _, err := client.ProducerID(ctx)
+			if _, _, err := client.ProducerID(ctx); err != nil {
+				return err
+			}
+			found, err = c.openTopics(ctx, t)
 			return err
 		})
 		if err != nil {
 			c.Close()
-			return nil, err
+			return nil, found, err
 		}
-		return c, nil
+		return c, found, nil
 	}
 }
 
 type connection struct {
 	client *kgo.Client
-	topics topics
+	// topics has the topics both by the names that the feed has for them and by their names in Kafka.
+	topics  map[string]*topic
+	headers []kgo.RecordHeader
 }
 
 // Close implements feed.Connection. The next producer of the feed aborts a transaction that is still open.
@@ -115,72 +121,66 @@ func together(batch []envelope.Message) int {
 	return len(batch)
 }
 
-// refusing lists the errors by which a broker says that it will never take a record.
+// refusing lists the errors by which a broker says that it will never take a batch of records.
 var refusing = []error{kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.InvalidRecord}
 
 func (c *connection) produce(ctx context.Context, messages []envelope.Message) error {
 	var records []*kgo.Record
-	sources := map[*kgo.Record]*envelope.Message{}
 	for i := range messages {
 		made, err := c.recordsOf(ctx, &messages[i])
 		if err != nil {
 			return err
 		}
-		for _, r := range made {
-			records, sources[r] = append(records, r), &messages[i]
-		}
+		records = append(records, made...)
 	}
 	results := c.client.ProduceSync(ctx, records...)
-	var refusal *feed.Refusal
 	for _, r := range results {
-		if r.Err == nil {
-			c.topics.note(r.Record)
-		}
-		// A broker refuses a whole batch. Its largest message is the one to blame.
-		refused := slices.ContainsFunc(refusing, func(e error) bool { return errors.Is(r.Err, e) })
-		if m := sources[r.Record]; refused && (refusal == nil || len(m.Value) > len(refusal.Message.Value)) {
-			refusal = &feed.Refusal{Message: m, Reason: r.Err}
+		if slices.ContainsFunc(refusing, func(e error) bool { return errors.Is(r.Err, e) }) {
+			return &feed.Refusal{Reason: r.Err}
 		}
 	}
-	if refusal != nil {
-		return refusal
+	err := results.FirstErr()
+	for _, r := range records {
+		err = cmp.Or(err, c.topics[r.Topic].note(r))
 	}
-	return results.FirstErr()
+	return err
 }
 
 // recordsOf returns the records of a message. The partition key chooses the partition, so that a range comes in order with its rows.
 func (c *connection) recordsOf(ctx context.Context, m *envelope.Message) (out []*kgo.Record, err error) {
-	partitions, err := c.topics.partitions(ctx, m.Topic, m.Op == envelope.Resolved)
-	if err != nil {
-		return nil, err
+	if m.Key == nil {
+		return nil, nil
 	}
-	value := m.Value
+	t, value := c.topics[m.Topic], m.Value
+	add := func(partition int, value []byte) {
+		out = append(out, &kgo.Record{Topic: t.name, Partition: int32(partition), Key: m.Key, Value: value, Headers: c.headers})
+	}
 	if m.Op == envelope.Resolved {
 		if value, err = c.withOffsets(ctx, m); err != nil {
 			return nil, err
 		}
 	}
 	if m.Partition == nil {
-		for p := range partitions {
-			out = append(out, &kgo.Record{Topic: m.Topic, Partition: p, Key: m.Key, Value: value})
+		for p := range t.ends {
+			add(p, value)
 		}
 		return out, nil
 	}
-	p := int32(token.Murmur3{}.Token(m.Partition).Prefix % uint64(partitions)) //nolint:gosec // it is less than the number of partitions
-	if out = append(out, &kgo.Record{Topic: m.Topic, Partition: p, Key: m.Key, Value: value}); m.Tombstone {
-		out = append(out, &kgo.Record{Topic: m.Topic, Partition: p, Key: m.Key})
+	p := int(token.Murmur3{}.Token(m.Partition).Prefix % uint64(len(t.ends)))
+	if add(p, value); m.Tombstone {
+		add(p, nil)
 	}
 	return out, nil
 }
 
 // withOffsets adds to a mark, for each partition of its topics, the offset below which a consumer must have read.
 func (c *connection) withOffsets(ctx context.Context, m *envelope.Message) ([]byte, error) {
+	if err := c.checkTopics(ctx); err != nil {
+		return nil, err
+	}
 	offsets := map[string][]int64{}
 	for _, name := range m.Covers {
-		if _, err := c.topics.partitions(ctx, name, false); err != nil {
-			return nil, err
-		}
-		offsets[name] = c.topics.ends[name]
+		offsets[c.topics[name].name] = c.topics[name].ends
 	}
 	b, err := json.Marshal(offsets)
 	return slices.Concat(m.Value[:len(m.Value)-1], []byte(`,"offsets":`), b, []byte("}")), err

@@ -5,82 +5,165 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/helenusdb/helenus/cluster/feed"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
-// topics creates the topics of a feed, and knows where they end.
-type topics struct {
-	client *kgo.Client
-	// ends has an entry for each topic that is known to exist. It holds, for each partition, the offset behind the last record.
-	ends map[string][]int64
+// topic is a topic of the feed.
+type topic struct {
+	name string
+	// id is zero if the broker is older than Kafka 2.8.
+	id [16]byte
+	// leaders has the broker of each partition. ends has the offset behind the last record of each partition into which the feed writes.
+	leaders []int32
+	ends    []int64
+	// watched is true if the feed must notice that somebody else writes to the topic.
+	watched bool
 }
 
-func (t *topics) note(r *kgo.Record) {
-	t.ends[r.Topic][r.Partition] = max(t.ends[r.Topic][r.Partition], r.Offset+1)
+// note takes the offset of a record that has been produced.
+func (t *topic) note(r *kgo.Record) error {
+	// The end of the previous transaction takes one offset. The next connection finds out who has written anything beyond that.
+	if t.watched && r.Offset > t.ends[r.Partition]+1 {
+		return fmt.Errorf("another producer has written to the topic %s", t.name)
+	}
+	t.ends[r.Partition] = max(t.ends[r.Partition], r.Offset+1)
+	return nil
 }
 
-// partitions returns the number of a topic's partitions. If the topic does not exist, it is created as a compacted one. It then has the
-// broker's default number of partitions, or one if "single" is true.
-func (t *topics) partitions(ctx context.Context, name string, single bool) (int32, error) {
-	for pause := (backoff.Pause{First: 10 * time.Millisecond, Most: time.Second}); t.ends[name] == nil; {
-		ends, err := t.ask(ctx, name)
+// openTopics finds or creates the topics of a feed, and checks that they are not those of another cluster.
+func (c *connection) openTopics(ctx context.Context, target feed.Target) (feed.Topics, error) {
+	all := feed.Topics{Found: map[string]metadata.Topic{}}
+	for i, name := range target.Topics {
+		t, created, err := c.openTopic(ctx, name, i == 0)
+		if errors.Is(err, errCollides) { // no table has a hyphen in its name
+			dot := strings.LastIndexByte(name, '.')
+			t, created, err = c.openTopic(ctx, name[:dot]+"-"+name[dot+1:], i == 0)
+		}
+		if err != nil {
+			return all, fmt.Errorf("topic %s: %w", name, err)
+		}
+		id, old := fmt.Sprintf("%x", t.id), target.Known[name]
+		if old.ID == id { // a row must stay in its partition, even if the topic has got further ones
+			t.ends = t.ends[:min(len(t.ends), old.Partitions)]
+		}
+		if t.watched = i == 0; !target.Claims && (t.watched || old.ID != id) {
+			if err := c.checkOwner(ctx, t, target.Cluster, old.ID == id || target.Unrecorded); err != nil {
+				return all, err
+			}
+		}
+		if c.topics[name], c.topics[t.name], all.Found[name] = t, t, (metadata.Topic{ID: id, Partitions: len(t.ends)}); created {
+			all.Created = append(all.Created, name)
+		}
+	}
+	return all, nil
+}
+
+// openTopic returns a topic. If the topic does not exist, it is created as a compacted one. It then has the broker's default number of
+// partitions, or one if "single" is true.
+func (c *connection) openTopic(ctx context.Context, name string, single bool) (t *topic, created bool, err error) {
+	for pause := (backoff.Pause{First: 10 * time.Millisecond, Most: time.Second}); ; {
+		if t, err = c.ask(ctx, name); err == nil {
+			return t, created, nil
+		}
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {
-			err = t.create(ctx, name, single)
+			if err = c.create(ctx, name, single); err == nil {
+				created = true
+			}
 		}
 		// The brokers need a moment until all of them know a new topic and its leaders.
-		if t.ends[name] = ends; err != nil && !kerr.IsRetriable(err) || ends == nil && backoff.Sleep(ctx, pause.Next()) != nil {
-			return 0, fmt.Errorf("topic %s: %w", name, errors.Join(err, ctx.Err()))
+		if err != nil && !kerr.IsRetriable(err) && !errors.Is(err, kerr.TopicAlreadyExists) || backoff.Sleep(ctx, pause.Next()) != nil {
+			return nil, false, errors.Join(err, ctx.Err())
 		}
 	}
-	return int32(len(t.ends[name])), nil //nolint:gosec // Kafka counts partitions in 32 bits
 }
 
-var errAnswer = errors.New("the broker's answer lacks the topic")
+var (
+	errAnswer   = errors.New("the broker's answer lacks the topic")
+	errCollides = errors.New("another topic has the same name, except for dots and underscores")
+)
 
-// ask returns the end of each partition of a topic.
-func (t *topics) ask(ctx context.Context, name string) ([]int64, error) {
+// describe returns the metadata of some topics, in any order.
+func (c *connection) describe(ctx context.Context, names ...string) ([]kmsg.MetadataResponseTopic, error) {
 	about := kmsg.NewPtrMetadataRequest()
-	about.Topics = []kmsg.MetadataRequestTopic{{Topic: &name}}
-	found, err := about.RequestWith(ctx, t.client)
-	if err != nil || len(found.Topics) != 1 {
+	about.Topics = sliceutil.Map(names, func(name string) kmsg.MetadataRequestTopic { return kmsg.MetadataRequestTopic{Topic: &name} })
+	found, err := about.RequestWith(ctx, c.client)
+	if err != nil || len(found.Topics) != len(names) {
 		return nil, cmp.Or(err, errAnswer)
 	}
-	if err := kerr.ErrorForCode(found.Topics[0].ErrorCode); err != nil {
-		return nil, err
+	for _, t := range found.Topics {
+		err = cmp.Or(err, kerr.ErrorForCode(t.ErrorCode))
 	}
+	return found.Topics, err
+}
+
+// checkTopics returns an error if a topic has been deleted since the connection was opened, even if it exists again.
+func (c *connection) checkTopics(ctx context.Context) error {
+	ids := map[string][16]byte{}
+	for _, t := range c.topics {
+		ids[t.name] = t.id
+	}
+	found, err := c.describe(ctx, slices.Collect(maps.Keys(ids))...)
+	if err == nil && slices.ContainsFunc(found, func(t kmsg.MetadataResponseTopic) bool { return t.Topic == nil || t.TopicID != ids[*t.Topic] }) {
+		return errors.New("a topic has been deleted and created again")
+	}
+	return err
+}
+
+// ask returns a topic that exists.
+func (c *connection) ask(ctx context.Context, name string) (*topic, error) {
+	found, err := c.describe(ctx, name)
+	if err != nil || len(found[0].Partitions) == 0 {
+		return nil, cmp.Or(err, error(kerr.LeaderNotAvailable))
+	}
+	partitions := slices.SortedFunc(slices.Values(found[0].Partitions), func(a, b kmsg.MetadataResponseTopicPartition) int { return cmp.Compare(a.Partition, b.Partition) })
+	t := &topic{name: name, id: found[0].TopicID, leaders: sliceutil.Map(partitions, func(p kmsg.MetadataResponseTopicPartition) int32 { return p.Leader })}
+	t.ends, err = c.offsets(ctx, t, atEnd)
+	return t, err
+}
+
+// These are Kafka's timestamps for the two ends of a partition.
+const atEnd, atStart = -1, -2
+
+// offsets returns the offset that each partition of a topic has at a timestamp.
+func (c *connection) offsets(ctx context.Context, t *topic, timestamp int64) ([]int64, error) {
 	list := kmsg.NewPtrListOffsetsRequest()
-	list.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: name}}
-	for _, p := range found.Topics[0].Partitions {
-		last := kmsg.NewListOffsetsRequestTopicPartition()
-		last.Partition, last.Timestamp = p.Partition, -1 // the end
-		list.Topics[0].Partitions = append(list.Topics[0].Partitions, last)
+	list.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: t.name}}
+	for p := range t.leaders {
+		one := kmsg.NewListOffsetsRequestTopicPartition()
+		one.Partition, one.Timestamp = int32(p), timestamp
+		list.Topics[0].Partitions = append(list.Topics[0].Partitions, one)
 	}
-	listed, err := list.RequestWith(ctx, t.client)
+	listed, err := list.RequestWith(ctx, c.client)
 	if err != nil {
 		return nil, err
 	}
-	var ends []int64
-	ends = append(ends, make([]int64, len(list.Topics[0].Partitions))...)
+	offsets := make([]int64, len(t.leaders))
 	for _, topic := range listed.Topics {
 		for _, p := range topic.Partitions {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return nil, err
 			}
-			if p.Partition >= 0 && int(p.Partition) < len(ends) {
-				ends[p.Partition] = p.Offset
+			if p.Partition >= 0 && int(p.Partition) < len(offsets) {
+				offsets[p.Partition] = p.Offset
 			}
 		}
 	}
-	return ends, nil
+	return offsets, nil
 }
 
-func (t *topics) create(ctx context.Context, name string, single bool) error {
+func (c *connection) create(ctx context.Context, name string, single bool) error {
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	if topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1; single { // -1 asks for the broker's default
 		topic.NumPartitions = 1
@@ -88,12 +171,12 @@ func (t *topics) create(ctx context.Context, name string, single bool) error {
 	topic.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "cleanup.policy", Value: new("compact")}}
 	r := kmsg.NewPtrCreateTopicsRequest()
 	r.Topics = append(r.Topics, topic)
-	created, err := r.RequestWith(ctx, t.client)
+	created, err := r.RequestWith(ctx, c.client)
 	if err != nil || len(created.Topics) != 1 {
 		return cmp.Or(err, errAnswer)
 	}
-	if err := kerr.ErrorForCode(created.Topics[0].ErrorCode); !errors.Is(err, kerr.TopicAlreadyExists) {
-		return err
+	if why := created.Topics[0].ErrorMessage; why != nil && strings.Contains(*why, " collides ") {
+		return errCollides
 	}
-	return nil
+	return kerr.ErrorForCode(created.Topics[0].ErrorCode)
 }
