@@ -223,7 +223,7 @@ encryption: build ## Vault, age, a reader in Python and Cassandra judge encrypte
 stores: build ## backups into a directory, a real S3 server and Azure's emulator (needs Linux, micromamba and Node.js)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./encryption/stores.sh
 
-feeds: build ## a real Kafka and Debezium's transform judge the change feeds and their page (needs Java and Maven)
+feeds: build ## a real Kafka, Kafka Connect and Debezium's transform judge the change feeds and their page (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./feeds/run.sh
 
 medusa: build ## cassandra-medusa backs up and restores a node and a ring of three (needs Python 3)

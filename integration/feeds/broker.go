@@ -19,9 +19,10 @@ import (
 // JarsVariable is the environment variable that names the folder of the jars.
 const JarsVariable = "KAFKA_JARS"
 
-// Java returns a command that runs a class, or a source file, with the jars.
+// Java returns a command that runs a class, or a source file, with the jars and with the classes in the command's folder.
 func Java(args ...string) *exec.Cmd {
-	return exec.Command("java", append([]string{"-Xmx400m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", filepath.Join(os.Getenv(JarsVariable), "*")}, args...)...)
+	classes := filepath.Join(os.Getenv(JarsVariable), "*") + string(filepath.ListSeparator) + "."
+	return exec.Command("java", append([]string{"-Xmx400m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes}, args...)...)
 }
 
 // Broker is an Apache Kafka of one node on 127.0.0.1.

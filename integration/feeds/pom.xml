@@ -16,7 +16,12 @@
       <artifactId>kafka-tools</artifactId>
       <version>4.4.0</version>
     </dependency>
-    <!-- The converter of Kafka Connect, and Debezium's transforms. -->
+    <!-- The worker and the converter of Kafka Connect, and Debezium's transforms. -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>connect-runtime</artifactId>
+      <version>4.4.0</version>
+    </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-json</artifactId>
