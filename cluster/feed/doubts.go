@@ -15,6 +15,7 @@ import (
 const (
 	unlistedRows  = "was truncated, or a range of its rows was deleted whose keys are not known. Consumers of this envelope do not learn of that, and may keep such rows"
 	ambiguousKeys = "needs exact keys, but the feed began without them. Consumers may keep deleted rows, or mix up rows"
+	oddKeys       = "has a partition key with an unusual encoding, such as a padded varint. Consumers may mix it up with the usual one, so delete that partition"
 )
 
 // doubt notes a warning about the copy of a table.

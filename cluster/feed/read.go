@@ -152,6 +152,9 @@ func (x *round) emit(c envelope.Change) {
 	if m.Key == nil && x.feed.Sink == "" {
 		return
 	}
+	if envelope.HasOddKey(&c) {
+		x.doubt(c.Table, oddKeys)
+	}
 	if m.Ambiguous {
 		x.doubt(c.Table, ambiguousKeys)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -51,6 +52,35 @@ func (e *Encoder) rowKey(c *Change, s *shape) (key []byte, ambiguous bool) {
 		key = withSchema(s.keySchema, key)
 	}
 	return key, ambiguous
+}
+
+// HasOddKey reports whether the partition key of a change has other bytes than drivers make of its values. A table tells the two partitions
+// apart, but not even exact keys do.
+func HasOddKey(c *Change) bool {
+	return len(c.Key) > 0 && slices.ContainsFunc(c.Table.PartitionKey, func(column *schema.Column) bool {
+		return isOdd(column.Type, request.KeyComponent(c.Table, c.Key, column.Position))
+	})
+}
+
+func isOdd(t *types.Type, v []byte) bool {
+	const scaleBytes = 4
+	padded := func(n []byte) bool { return len(n) > 1 && int8(n[0]) == int8(n[1])>>7 }
+	switch {
+	case len(v) == 0 || !contains(t, types.Varint, types.Decimal, types.Boolean):
+		return false
+	case t.Kind == types.Varint:
+		return padded(v)
+	case t.Kind == types.Decimal:
+		return padded(v[min(scaleBytes, len(v)):])
+	case t.Kind == types.Boolean:
+		return v[0] > 1
+	}
+	for i, part := range partsOf(t, v) {
+		if isOdd(t.Elems[i%len(t.Elems)], part) {
+			return true
+		}
+	}
+	return false
 }
 
 // AppendClustering appends bytes that are the same for all spellings of a row's clustering, and differ from row to row.
