@@ -74,7 +74,7 @@ func (m *Meter) Settle(ctx context.Context) {
 		if m.s.cpu.Enter(ctx, m.Party(), debt/turns) != nil {
 			return
 		}
-		m.s.passOn(debt / turns)
+		m.s.passOn(m.Party(), debt/turns)
 	}
 }
 

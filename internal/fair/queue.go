@@ -12,6 +12,8 @@ import (
 type Queue struct {
 	waiting atomic.Int32
 	grants  atomic.Uint64
+	// withheld is how many slots stay unused. It is less than their number.
+	withheld atomic.Int32
 
 	mu   sync.Mutex // guards the rest
 	free int
@@ -44,20 +46,18 @@ func (q *Queue) Leave() {
 }
 
 func (q *Queue) leaveLocked() {
-	if q.root.waiters == 0 {
-		q.free++
-		return
+	for q.free++; q.root.waiters > 0 && q.free > int(q.withheld.Load()); q.free-- {
+		q.waiting.Add(-1)
+		q.grants.Add(1)
+		close(q.root.next().ready)
 	}
-	q.waiting.Add(-1)
-	q.grants.Add(1)
-	close(q.root.next().ready)
 }
 
 // join takes a free slot and returns nil, or else queues a waiter.
 func (q *Queue) join(tag Tag, cost time.Duration, at place) *waiter {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.free > 0 {
+	if q.root.waiters == 0 && q.free > int(q.withheld.Load()) {
 		q.free--
 		return nil
 	}

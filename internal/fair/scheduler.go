@@ -56,6 +56,8 @@ type Scheduler struct {
 	// have come from different roles or addresses, and when the node was loaded.
 	short, shallow, mixed, loaded stamp
 	lastGroup                     atomic.Uint64
+	// weighted says when a role with fewer shares than the default has competed for a turn.
+	weighted stamp
 	// long says when the connection longConn has done long work.
 	long     stamp
 	longConn atomic.Uint32
@@ -78,7 +80,7 @@ func New(o Options) *Scheduler {
 	// The scheduler's time begins at "lately", so that a stamp of 0 lies far enough in the past.
 	return &Scheduler{
 		o: o, born: time.Now().Add(-lately), processors: n,
-		cpu: NewQueue(n / 2), disk: NewQueue(diskSlots * max(n/8, 1)), rounds: NewQueue(roundSlots * n),
+		cpu: NewQueue(n), disk: NewQueue(diskSlots * max(n/8, 1)), rounds: NewQueue(roundSlots * n),
 	}
 }
 
@@ -127,8 +129,17 @@ func (s *Scheduler) count(work, now time.Duration) (loaded bool) {
 
 // passOn completes a turn, for which the caller has got a slot of s.cpu. The slot stays taken until all goroutines that are ready have run.
 // So the longer Go's run queues are, the fewer turns are granted, and the waiting moves from those queues into the fair one.
-func (s *Scheduler) passOn(cost time.Duration) {
-	if now := s.now(); s.shallow.recent(now) || s.mixed.recent(now) || s.batched.Add(int64(cost)) >= int64(loneBatch) {
+func (s *Scheduler) passOn(p Party, cost time.Duration) {
+	now, withheld := s.now(), 0
+	if p.weight() != DefaultShares && s.mixed.recent(now) {
+		s.weighted.set(now)
+	}
+	// Shares work only among those who wait. With half the slots, more connections wait, at the price of some idle time.
+	if s.weighted.recent(now) {
+		withheld = s.processors / 2
+	}
+	s.cpu.withheld.Store(int32(withheld))
+	if s.shallow.recent(now) || s.mixed.recent(now) || s.batched.Add(int64(cost)) >= int64(loneBatch) {
 		s.batched.Store(0)
 		socket.Yield()
 	}

@@ -212,7 +212,7 @@ func (t *Task) turn(ctx context.Context, cost time.Duration, at place) error {
 	w := s.cpu.join(t.tag, cost, at)
 	granted := w == nil || t.await(ctx, w, t.patience)
 	if granted {
-		s.passOn(cost)
+		s.passOn(t.tag.Party, cost)
 	} else {
 		s.cpu.giveUp(w)
 	}
