@@ -107,9 +107,9 @@ const failedLoginTime, failedLoginStep, failedLoginMost = 100 * time.Millisecond
 // delayRefusal slows the clients that retry a login without a pause.
 func (c *Conn) delayRefusal() {
 	c.leaveSeat()
-	others := time.Duration(c.srv.failing.Add(1) - 1)
+	others := c.srv.failing.Add(1) - 1
 	defer c.srv.failing.Add(-1)
-	_ = backoff.Sleep(c.ctx, min(failedLoginTime+others*failedLoginStep, failedLoginMost)-time.Since(c.arrived)) // a closed connection gets no answer
+	_ = backoff.Sleep(c.ctx, min(failedLoginTime+time.Duration(others)*failedLoginStep, failedLoginMost)-time.Since(c.arrived)) // a closed connection gets no answer
 }
 
 // ready creates the connection's handler.

@@ -152,10 +152,10 @@ func (t *Task) cold() bool { return t.tag.Conn != 0 && t.s.o.Cold() }
 
 // measure counts the work since the last measurement, and returns the time.
 func (t *Task) measure(cold bool) time.Duration {
-	now, steps := t.s.now(), time.Duration(t.steps)
-	work := min(max(now-t.measured, steps*leastStep), mostCharge)
+	now := t.s.now()
+	work := min(max(now-t.measured, time.Duration(t.steps)*leastStep), mostCharge)
 	if cold {
-		work = min(work, (steps+1)*coldStep)
+		work = min(work, time.Duration(t.steps+1)*coldStep)
 	}
 	t.measured, t.steps = now, 0
 	t.unpaid += work
