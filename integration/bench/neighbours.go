@@ -149,15 +149,15 @@ func (t *target) printBeside() error {
 				return err
 			}
 		}
-		line := fmt.Sprintf("%-9s %-11s", t.name, f.name)
+		fmt.Printf("%-9s %-11s", t.name, f.name)
 		for _, depth := range []int{f.depth, 10 * f.depth} {
 			text, err := t.beside(f, depth, time.Duration(*seconds)*time.Second)
 			if err != nil {
 				return err
 			}
-			line += text
+			fmt.Print(text)
 		}
-		fmt.Println(line)
+		fmt.Println()
 	}
 	return nil
 }
