@@ -51,6 +51,8 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 	var earliest *DamageError
 	var previous commitlog.ArchivedSegment
 	var previousName string
+	// Several nodes may share a folder, so a segment may continue any earlier one.
+	continued := map[uint64]bool{}
 	restorable := row.NoTimestamp
 	note := func(d *DamageError) {
 		if earliest == nil || d.Restorable < earliest.Restorable {
@@ -82,7 +84,8 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 		if previousName = filepath.Base(name); s.Records == 0 {
 			continue
 		}
-		if gap := needed && previous.Records > 0 && s.First > previous.First+uint64(previous.Records); gap && r.to.AcceptGaps {
+		gap := needed && previous.Records > 0 && s.First > previous.First+uint64(previous.Records) && !continued[s.First]
+		if continued[s.First+uint64(s.Records)] = true; gap && r.to.AcceptGaps {
 			r.to.Log.Warn("The archive lacks the writes before a segment", slog.String("segment", name))
 		} else if gap {
 			note(&DamageError{Segment: name, Missing: true, Restorable: before})

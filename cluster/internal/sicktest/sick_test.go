@@ -44,7 +44,8 @@ func TestEveryFault(t *testing.T) {
 		for _, datacenters := range []int{1, 2} {
 			for j, role := range []string{"leader", "follower"} {
 				t.Run(fmt.Sprintf("%s/%d/%s", f.name, 3*datacenters, role), func(t *testing.T) {
-					if common := f.name == "sync-hangs" || f.name == "large-packets"; (i+j)%2 == 1 || datacenters == 2 && !common {
+					// The order of goroutines decides which packets a lossy link loses, so no seed replays that fault, and CI leaves it out.
+					if common := f.name == "sync-hangs" || f.name == "large-packets"; (i+j)%2 == 1 || datacenters == 2 && !common || f.link.Loss > 0 {
 						harness.Tier3(t)
 					} else if datacenters == 2 || !common {
 						harness.Tier2(t)
