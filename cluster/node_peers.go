@@ -41,13 +41,14 @@ func (n *Node) newPeers() *peers {
 			}
 		},
 	})
-	p.Epoch(func() uint64 {
+	epoch := func() uint64 {
 		if s := n.state.Load(); s != nil {
 			return s.epoch
 		}
 		return 0
-	})
-	n.Health.monitor = health.New(monitorHost{p})
+	}
+	p.Epoch(epoch)
+	n.Health.monitor = health.New(monitorHost{p}, epoch)
 	hung := func() bool { return n.disks.stalls.Status().Hung }
 	for _, v := range dataVerbs {
 		p.Messenger.Handle(v, health.Shed(hung, func(r *messaging.Request, reply func([]byte, error)) {

@@ -84,6 +84,7 @@ type report struct {
 // Monitor judges a node and its peers. It is safe for concurrent use.
 type Monitor struct {
 	host    Host
+	epoch   func() uint64
 	verdict atomic.Pointer[Verdict]
 
 	mu     sync.Mutex // guards the rest, and all peers
@@ -92,9 +93,10 @@ type Monitor struct {
 	ticked time.Time
 }
 
-// New returns a Monitor that answers the probes of other nodes.
-func New(host Host) *Monitor {
-	m := &Monitor{host: host, peers: map[netip.AddrPort]*peer{}}
+// New returns a Monitor that answers the probes of other nodes. The function "epoch" returns the epoch of the metadata that the node has
+// applied. It must not block.
+func New(host Host, epoch func() uint64) *Monitor {
+	m := &Monitor{host: host, epoch: epoch, peers: map[netip.AddrPort]*peer{}}
 	m.verdict.Store(new(Verdict))
 	host.Handle(messaging.Probe, func(q *messaging.Request, reply func([]byte, error)) {
 		if reply != nil {
@@ -173,7 +175,7 @@ func (m *Monitor) track(observed []Peer) []*peer {
 
 func (m *Monitor) reportFor(p *peer, now time.Time) report {
 	own := m.self.report
-	own.SuspectsReceiver, own.LinkFails = p.troubleLasts(now), p.linkFails()
+	own.SuspectsReceiver, own.LinkFails, own.Epoch = p.troubleLasts(now), p.linkFails(), m.epoch()
 	return own
 }
 
@@ -199,7 +201,17 @@ func (m *Monitor) contact(p *peer, o *Observation, now time.Time) {
 		p.reportSent = now
 		call(&p.reporting, messaging.Message{Verb: messaging.Health, Body: body, Timeout: reportTimeout}, func(reply []byte, _ error) {
 			p.takeReport(reply, m.host.Now())
+			m.refuseIfBehind(p)
 		})
 	}
 	p.reportWanted = false
+}
+
+// refuseIfBehind acts at once on the report of a peer that has metadata which this node cannot get. A schema change waits for a sick node
+// only a little longer than one Interval, so the next tick would be too late.
+func (m *Monitor) refuseIfBehind(p *peer) {
+	if v := *m.verdict.Load(); v.Unready && v.RefusingSchema && p.report.Epoch > m.epoch() {
+		v.Refusing = true
+		m.verdict.Store(&v)
+	}
 }

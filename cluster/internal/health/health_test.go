@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
+	"github.com/helenusdb/helenus/storage/stall"
 )
 
 // trio is three monitors in the simulator. Each tick gives them the same progress and liveness for all their peers.
@@ -15,12 +16,16 @@ type trio struct {
 	monitors []*Monitor
 	progress messaging.Progress
 	down     bool
+	// disk is the state of the first node's disk, and epoch is the epoch of the other nodes.
+	disk  stall.Status
+	epoch uint64
 }
 
 func newTrio() *trio {
 	r := &trio{World: simulator.New(1)}
 	for i := range byte(3) {
-		r.monitors = append(r.monitors, New(r.AddHost(netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, i + 1}), 7000))))
+		epoch := func() uint64 { return r.epoch * uint64(min(i, 1)) }
+		r.monitors = append(r.monitors, New(r.AddHost(netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, i + 1}), 7000)), epoch))
 	}
 	return r
 }
@@ -29,7 +34,10 @@ func newTrio() *trio {
 func (r *trio) run(d time.Duration) *Verdict {
 	for range d / Interval {
 		for i, m := range r.monitors {
-			o := &Observation{HearsLeader: true}
+			o := &Observation{HearsLeader: true, Epoch: r.epoch}
+			if i == 0 {
+				o.Disk, o.Epoch = r.disk, 0
+			}
 			for j, h := range r.Hosts() {
 				if j != i {
 					o.Peers = append(o.Peers, Peer{Address: h.Addr(), Up: !r.down, SameDC: true, Progress: r.progress})
@@ -100,5 +108,18 @@ func TestShed(t *testing.T) {
 	hung, refused = false, 0
 	if send(); refused > 0 {
 		t.Errorf("on a sound disk, %d requests were refused", refused)
+	}
+}
+
+// TestBehindIsFoundInOneInterval checks the time for which a schema change waits for a sick node.
+func TestBehindIsFoundInOneInterval(t *testing.T) {
+	r := newTrio()
+	r.disk = stall.Status{Fault: "its log hangs", LogStalled: true}
+	if v := r.run(5 * time.Second); !v.Unready || v.Refusing {
+		t.Fatalf("before the change: %+v", v)
+	}
+	r.epoch++
+	if v := r.run(Interval); !v.Refusing {
+		t.Errorf("after the change: %+v", v)
 	}
 }
