@@ -49,11 +49,10 @@ func isUnreadable(name string, err error) bool {
 // It returns a *DamageError for the earliest damage, unless that lies after the restore's point in time.
 func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error]) error {
 	var earliest *DamageError
-	var previous commitlog.ArchivedSegment
+
 	var previousName string
-	// Several nodes may share a folder, so a segment may continue any earlier one.
-	continued := map[uint64]bool{}
-	restorable := row.NoTimestamp
+	logs := chains{}
+	c := logs.of(commitlog.ArchivedSegment{})
 	note := func(d *DamageError) {
 		if earliest == nil || d.Restorable < earliest.Restorable {
 			earliest = d
@@ -63,10 +62,11 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 		if err = cmp.Or(err, ctx.Err(), crypt.Explain(r.to.FS, name)); err != nil {
 			return err
 		}
-		if filepath.Base(name) <= previousName { // the archive of another node begins
-			previous, restorable = commitlog.ArchivedSegment{}, row.NoTimestamp
+		if filepath.Base(name) <= previousName { // the archive of another node begins, and older versions do not name their logs
+			logs.forgetUnnamed(r.to.Log, r.until)
+			c = logs.of(commitlog.ArchivedSegment{})
 		}
-		before := restorable
+		restorable := row.NoTimestamp
 		s, err := commitlog.ReadSegment(r.to.FS, name, func(rec commitlog.Record) error {
 			if at := r.timeOf(rec); at != row.NoTimestamp {
 				restorable = at - 1 // the next write may have the same timestamp
@@ -76,25 +76,31 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 		if err != nil && !isUnreadable(name, err) {
 			return err
 		}
+		if err == nil { // a segment without a header is taken to follow the one before it
+			c = logs.of(s)
+		}
+		before := c.restorable
+		if restorable != row.NoTimestamp {
+			c.restorable = restorable
+		}
 		needed := !slices.Contains(r.done, r.mark(s))
 		if needed && (err != nil || s.Torn > 0) {
 			r.damaged = append(r.damaged, name)
-			note(&DamageError{Segment: name, Restorable: restorable})
+			note(&DamageError{Segment: name, Restorable: c.restorable})
 		}
 		if previousName = filepath.Base(name); s.Records == 0 {
 			continue
 		}
-		gap := needed && previous.Records > 0 && s.First > previous.First+uint64(previous.Records) && !continued[s.First]
-		if continued[s.First+uint64(s.Records)] = true; gap && r.to.AcceptGaps {
+		if gap := logs.add(s) && needed; gap && r.to.AcceptGaps {
 			r.to.Log.Warn("The archive lacks the writes before a segment", slog.String("segment", name))
 		} else if gap {
 			note(&DamageError{Segment: name, Missing: true, Restorable: before})
 		}
-		previous = s
 	}
 	if earliest != nil && r.until > earliest.Restorable {
 		return earliest
 	}
+	logs.warnOfEnds(r.to.Log, r.until)
 	return nil
 }
 

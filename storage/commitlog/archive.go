@@ -45,6 +45,8 @@ func (l *Log) Cut() {
 type ArchivedSegment struct {
 	ID      uint64
 	Created int64 // Unix microseconds
+	// Log is the same for all segments of one commit log. It is 0 if an older version has written the segment.
+	Log uint32
 	// First is the sequence number of the first record.
 	First   uint64
 	Records int
@@ -80,7 +82,7 @@ func ReadSegment(fsys vfs.FS, name string, f func(Record) error) (ArchivedSegmen
 	if !ok {
 		return s, fmt.Errorf("%s does not have the header of a commit log segment: %w", name, ErrCorrupt)
 	}
-	s.First = next
+	s.First, s.Log = next, binary.LittleEndian.Uint32(b[logPosition:])
 	var sums summer
 	pos := segmentHeader
 	for ; pos < len(b); next++ {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -155,6 +156,8 @@ type Log struct {
 	// This is the id of the newest sealed segment. A seal is a mark in a segment's header which says that all earlier segments are on
 	// disk.
 	sealed uint64
+	// identity is the field "log" of the segments' headers. It does not change after the replay.
+	identity uint32
 }
 
 // part is a run of consecutive records in one segment.
@@ -209,6 +212,7 @@ func (c Commit) Done() bool {
 // Open returns the log in dir, which must exist. It reads and writes nothing before ReplayInto.
 func Open(fs vfs.FS, dir string, opts Options) *Log {
 	l := &Log{fs: fs, dir: dir, opts: opts.withDefaults(), kick: make(chan struct{}, 1), rolled: make(chan struct{}, 1), point: newSyncPoint()}
+	l.identity = rand.Uint32() | 1
 	l.room.L, l.flushers.ended.L = &l.mu, &l.flushers.mu
 	return l
 }

@@ -1,6 +1,8 @@
 package commitlog
 
 import (
+	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -248,6 +250,7 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 	}
 	r.log.closed = append(r.log.closed, segmentInfo{id, first, int64(len(b))})
 	r.log.durable = id
+	r.log.identity = cmp.Or(binary.LittleEndian.Uint32(b[logPosition:]), r.log.identity)
 	r.stats.Segments++
 	r.next = first
 	pos := segmentHeader

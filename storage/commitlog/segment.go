@@ -6,7 +6,7 @@
 // The files are named commitlog-<id, 16 hex digits>.log, with ascending ids, and are at most SegmentSize long, unless
 // they hold a single record of AppendLarge. Integers are little-endian.
 //
-//	header, 48 bytes: magic "HELENUSL" | uint32 format.Version | uint32 0 | uint64 id | uint64 sequence number of the first record |
+//	header, 48 bytes: magic "HELENUSL" | uint32 format.Version | uint32 log | uint64 id | uint64 sequence number of the first record |
 //	  int64 creation, Unix microseconds | uint32 crc32c of the 40 bytes before | uint32 seal, or 0
 //	records, each aligned to 8 bytes: uint32 length of body | uint32 crc | uint64 sequence number | uint32 synced | uint32 0 | body
 //
@@ -15,6 +15,8 @@
 // own segment. Sequence numbers increase by one across all segments. The field "synced" is the offset up to which the segment
 // was known to be on disk when the record was made. While a segment is written, the space after the last record is filled
 // with zeros, so that a sync does not have to change metadata. A finished segment is cut to its length.
+//
+// The field "log" is a random number that all segments of a log share, so that a restore can tell nodes apart. Older versions write 0.
 //
 // The log's own segments have version 1. A copy for an archive may have a later one: see CopyWithVersion.
 //
@@ -49,6 +51,7 @@ const (
 	segmentHeader  = 48
 	recordHeader   = 24
 	alignment      = 8
+	logPosition    = 12
 	sealPosition   = 44
 )
 
@@ -72,11 +75,11 @@ func parseSegmentName(name string) (id uint64, ok bool) {
 	return id, err == nil
 }
 
-func appendSegmentHeader(dst []byte, id, firstSeq uint64, created int64) []byte {
+func appendSegmentHeader(dst []byte, log uint32, id, firstSeq uint64, created int64) []byte {
 	start := len(dst)
 	dst = append(dst, segmentMagic...)
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(segmentVersion))
-	dst = append(dst, 0, 0, 0, 0)
+	dst = binary.LittleEndian.AppendUint32(dst, log)
 	dst = binary.LittleEndian.AppendUint64(dst, id)
 	dst = binary.LittleEndian.AppendUint64(dst, firstSeq)
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(created))

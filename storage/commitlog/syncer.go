@@ -345,7 +345,7 @@ func (l *Log) beginSegment(p *part) (file, error) {
 	l.mu.Lock()
 	f := l.ready[0] // segments are started in the order in which they were prepared
 	l.mu.Unlock()
-	header := appendSegmentHeader(nil, p.segment, p.first, time.Now().UnixMicro())
+	header := appendSegmentHeader(nil, l.identity, p.segment, p.first, time.Now().UnixMicro())
 	if _, err := f.WriteAt(header, 0); err != nil {
 		return file{}, err
 	}

@@ -1,0 +1,77 @@
+package archive
+
+import (
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// chain describes the segments that an archive has of one commit log.
+type chain struct {
+	first, last commitlog.ArchivedSegment
+	// ends holds the sequence number that follows each segment.
+	ends map[uint64]bool
+	// restorable is the point in time just before the last write of a client, or row.NoTimestamp.
+	restorable int64
+}
+
+// chains follows each commit log on its own, because several nodes may share an archive. The key is commitlog.ArchivedSegment.Log. The
+// segments of older versions share the key 0.
+type chains map[uint32]*chain
+
+// of returns the chain to which a segment belongs.
+func (all chains) of(s commitlog.ArchivedSegment) *chain {
+	c := all[s.Log]
+	if c == nil {
+		c = &chain{ends: map[uint64]bool{}, restorable: row.NoTimestamp}
+		all[s.Log] = c
+	}
+	return c
+}
+
+// add appends a segment with records to its chain, and reports whether writes are missing before it.
+func (all chains) add(s commitlog.ArchivedSegment) (gap bool) {
+	c := all.of(s)
+	if c.last.Records == 0 {
+		c.first = s
+	}
+	gap = c.last.Records > 0 && s.First > c.last.First+uint64(c.last.Records) && !all.continues(s)
+	c.last, c.ends[s.First+uint64(s.Records)] = s, true
+	return gap
+}
+
+// continues reports whether a segment begins where another one of its log ends. An older version may have written either of them.
+func (all chains) continues(s commitlog.ArchivedSegment) bool {
+	for log, c := range all {
+		if (log == s.Log || log == 0 || s.Log == 0) && c.ends[s.First] {
+			return true
+		}
+	}
+	return false
+}
+
+// warnOfEnds reports each end of a chain beyond which a restore may need writes. That is no error, because only the operator knows when
+// the snapshot was taken, and when the node has stopped.
+func (all chains) warnOfEnds(log *slog.Logger, until int64) {
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		c := all[id]
+		if c.first.First > 1 && !all.continues(c.first) {
+			log.Warn("The archive lacks the beginning of a commit log. Writes are missing if the snapshot is older than the first segment",
+				slog.Time("first_segment", time.UnixMicro(c.first.Created).UTC()))
+		}
+		if c.last.Records > 0 && c.restorable < until {
+			log.Warn("The archive has no write after the point in time. Writes are missing if the node took any after the last segment",
+				slog.Time("last_segment", time.UnixMicro(c.last.Created).UTC()))
+		}
+	}
+}
+
+// forgetUnnamed ends the chain of the segments that older versions have written.
+func (all chains) forgetUnnamed(log *slog.Logger, until int64) {
+	chains{0: all[0]}.warnOfEnds(log, until)
+	delete(all, 0)
+}

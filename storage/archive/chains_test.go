@@ -1,0 +1,57 @@
+package archive
+
+import (
+	"errors"
+	"log/slog"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// segmentsOf writes a commit log of three segments with one record each, and restarts the log between them.
+func segmentsOf(t *testing.T, mem vfs.FS, dir string) (names []string) {
+	t.Helper()
+	err := mem.MkdirAll(dir)
+	for range 3 {
+		l := commitlog.Open(mem, dir, commitlog.Options{SegmentSize: 4096, Mode: commitlog.Batch})
+		_, replayErr := l.ReplayInto(func(n int) []byte { return make([]byte, n) }, func(commitlog.Record) error { return nil })
+		l.Start()
+		_, _, appendErr := l.Append(request.EncodeMutations(nil, nil))
+		err = errors.Join(err, replayErr, appendErr, l.Sync(), l.Close())
+	}
+	names, listErr := mem.List(dir)
+	if err != nil || listErr != nil || len(names) != 3 {
+		t.Fatal(names, err, listErr)
+	}
+	for i := range names {
+		names[i] = dir + "/" + names[i]
+	}
+	return names
+}
+
+// TestSharedArchive mixes the segments of two nodes whose sequence numbers are equal, so that each could fill the other's gaps.
+func TestSharedArchive(t *testing.T) {
+	mem := vfs.NewMem()
+	a, b := segmentsOf(t, mem, "/a"), segmentsOf(t, mem, "/b")
+	for _, lost := range slices.Concat(a, b, []string{"nothing"}) {
+		var said strings.Builder
+		r := restore{to: Target{FS: mem, Log: slog.New(slog.NewTextHandler(&said, nil))}, until: math.MaxInt64}
+		err := r.verify(t.Context(), func(yield func(string, error) bool) {
+			for _, name := range []string{a[0], b[0], a[1], b[1], a[2], b[2]} {
+				if name != lost && !yield(name, nil) {
+					return
+				}
+			}
+		})
+		if errors.Is(err, commitlog.ErrCorrupt) != (lost == a[1] || lost == b[1]) ||
+			strings.Contains(said.String(), "lacks the beginning") != (lost == a[0] || lost == b[0]) ||
+			err == nil && strings.Count(said.String(), "last_segment=") != 2 {
+			t.Errorf("without %s: %v\n%s", lost, err, &said)
+		}
+	}
+}
