@@ -73,6 +73,8 @@ type Shipment struct {
 type FlushCheck struct {
 	// Unproved lists the tables that may have had writes in memtables. The sender removes each table for which it finds evidence of a flush.
 	Unproved []schema.UUID `json:"unproved"`
+	// Doubtful lists the tables whose evidence may be a coincidence.
+	Doubtful []schema.UUID `json:"doubtful,omitempty"`
 	// Optional says that the operator has accepted an inexact copy, so that the snapshot may be sent without such evidence.
 	Optional bool `json:"optional,omitempty"`
 }

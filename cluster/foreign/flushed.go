@@ -25,13 +25,26 @@ const (
 	flushTime = 10 * time.Second
 )
 
-// Flushed returns the folders of the node's snapshot for which the memtables are known to have been flushed.
+// Evidence says how well the files of a snapshot show that the memtables were flushed for it.
+type Evidence int
+
+const (
+	// NoFlush means that there is no sign of a flush.
+	NoFlush Evidence = iota
+	// SomeFlush means that there is a sign, which a compaction or one of Cassandra's own flushes could also have left.
+	SomeFlush
+	// OwnFlush means that the live migration's witness, a prepared statement with the snapshot's tag, was flushed while the snapshot was
+	// taken. Cassandra flushes that small table by itself only once an hour.
+	OwnFlush
+)
+
+// Flushed returns the folders of the node's snapshot, grouped by their evidence of a flush.
 //
 // Cassandra does not record whether nodetool snapshot had --skip-flush. But that option applies to all tables of a command, so evidence
 // of a flush in one table holds for all tables whose manifests have the same time. Before version 4.1 manifests have no time, and all
 // tables are taken to come from one command.
-func (n *Node) Flushed(ctx context.Context, tag string) (out []folder.Listed, err error) {
-	commands, flushed := map[int64][]folder.Listed{}, map[int64]bool{}
+func (n *Node) Flushed(ctx context.Context, tag string) (map[Evidence][]folder.Listed, error) {
+	commands, evidence := map[int64][]folder.Listed{}, map[int64]Evidence{}
 	for _, f := range n.Folders {
 		b, err := os.ReadFile(path.Join(f.Dir, "manifest.json"))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -42,26 +55,27 @@ func (n *Node) Flushed(ctx context.Context, tag string) (out []folder.Listed, er
 		if path.Base(f.Dir) != tag || json.Unmarshal(b, &m) != nil {
 			continue
 		}
+		found, err := n.evidenceIn(ctx, f, &m)
+		if err != nil {
+			return nil, err
+		}
 		command := cmp.Or(m.Created, new(time.Time)).UnixMilli()
-		if commands[command] = append(commands[command], f); !flushed[command] {
-			if flushed[command], err = n.showsFlush(ctx, f, &m); err != nil {
-				return nil, err
-			}
-		}
+		commands[command], evidence[command] = append(commands[command], f), max(evidence[command], found)
 	}
+	out := map[Evidence][]folder.Listed{}
 	for command, folders := range commands {
-		if flushed[command] {
-			out = append(out, folders...)
-		}
+		out[evidence[command]] = append(out[evidence[command]], folders...)
 	}
 	return out, nil
 }
 
-// showsFlush reports whether the snapshot of one table has evidence of a flush. The folder f holds the manifest m. An SSTable that was
-// written while the command ran is such evidence. So is the statement with the snapshot's tag, which the live migration has prepared.
-func (n *Node) showsFlush(ctx context.Context, f folder.Listed, m *snapshot.Manifest) (bool, error) {
-	if m.Flushed != nil {
-		return *m.Flushed, nil
+// evidenceIn judges the snapshot of one table. The folder f holds the manifest m.
+func (n *Node) evidenceIn(ctx context.Context, f folder.Listed, m *snapshot.Manifest) (Evidence, error) {
+	if m.Flushed != nil { // Helenus records the option
+		if *m.Flushed {
+			return OwnFlush, nil
+		}
+		return NoFlush, nil
 	}
 	var dirs []string
 	for _, x := range n.Folders {
@@ -69,18 +83,23 @@ func (n *Node) showsFlush(ctx context.Context, f folder.Listed, m *snapshot.Mani
 			dirs = append(dirs, x.Dir)
 		}
 	}
-	if slices.ContainsFunc(dirs, func(dir string) bool { return hasNewSSTable(dir, m) }) {
-		return true, nil
+	witnessed, tag := false, []byte(path.Base(f.Dir))
+	if f.Keyspace == "system" && f.Table == "prepared_statements" {
+		err := offline.ReadFolders(ctx, vfs.OS{}, dirs, []string{"prepared_id"}, time.Now().Unix(), func(values map[string][]byte) error {
+			witnessed = witnessed || bytes.Contains(values["query_string"], tag)
+			return nil
+		})
+		if err != nil {
+			return NoFlush, err
+		}
 	}
-	if f.Keyspace != "system" || f.Table != "prepared_statements" {
-		return false, nil
+	switch fresh := slices.ContainsFunc(dirs, func(dir string) bool { return hasNewSSTable(dir, m) }); {
+	case fresh && witnessed:
+		return OwnFlush, nil
+	case fresh || witnessed:
+		return SomeFlush, nil
 	}
-	found, tag := false, []byte(path.Base(f.Dir))
-	err := offline.ReadFolders(ctx, vfs.OS{}, dirs, []string{"prepared_id"}, time.Now().Unix(), func(values map[string][]byte) error {
-		found = found || bytes.Contains(values["query_string"], tag)
-		return nil
-	})
-	return found, err
+	return NoFlush, nil
 }
 
 // hasNewSSTable reports whether a folder has an SSTable of the manifest m that was written after the snapshot's command began. A copy of a

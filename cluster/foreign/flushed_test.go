@@ -28,8 +28,8 @@ func TestFlushedByTimeOfFiles(t *testing.T) {
 		if err := errors.Join(os.WriteFile(data, nil, 0o600), os.Chtimes(data, began, began.Add(written))); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := n.Flushed(t.Context(), "tag"); err != nil || len(got) != want {
-			t.Errorf("an SSTable from %v after the command proves %d tables, want %d: %v", written, len(got), want, err)
+		if got, err := n.Flushed(t.Context(), "tag"); err != nil || len(got[SomeFlush]) != want || len(got[OwnFlush]) > 0 {
+			t.Errorf("an SSTable from %v after the command gives %v, want a mere sign for %d tables: %v", written, got, want, err)
 		}
 	}
 }

@@ -77,11 +77,13 @@ func (r *run) watchBacklogs(ctx context.Context) {
 // workBacklogs commits the pending flaws, and checks the conditional writes that have at least the given age.
 func (r *run) workBacklogs(ctx context.Context, age time.Duration) error {
 	return cmp.Or(
+		r.tellLatecomers(ctx),
 		r.pendingFlaws.work(ctx, func(ctx context.Context, f pendingFlaw) (bool, error) { return true, r.noteFlaws(ctx, f.table, f.flaw) }),
 		r.windows.work(ctx, func(ctx context.Context, w *window) (bool, error) {
 			if time.Since(w.ended) < age {
 				return false, nil
 			}
-			return true, r.checkWindow(ctx, w)
+			// A switch checks young windows too, but it may fail, and then further writes can arrive.
+			return time.Since(w.ended) >= lateAfter, r.checkWindow(ctx, w)
 		}))
 }

@@ -84,6 +84,7 @@ func (p *passage) noteBallot(ctx context.Context, w *exec.Mirrored, latest time.
 		// The static row comes first among the scopes, and has no marker.
 		scopes := scopesOf(&s)
 		if x.scope = scopes[len(scopes)-1]; !x.static && (x.deletes || s.Verb == planner.Insert) {
+			p.pastWindows.add(periodOf(&s, x.to))
 			if watched = p.windows.add(x); !watched {
 				p.pendingFlaws.add(pendingFlaw{w.Table, flawOrder})
 			}

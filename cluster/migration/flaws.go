@@ -32,6 +32,7 @@ const (
 	flawUncounted
 	flawOrder
 	flawFailed
+	flawDoubtful
 )
 
 // flawTexts explains each flaw to the operator.
@@ -45,13 +46,14 @@ var flawTexts = map[metadata.Flaws]string{
 	flawConditional: "the origin has run conditional writes since the snapshots were named (if no other client has sent any to these tables, give --ignore-conditional)",
 	flawUncounted:   "a node of either cluster has restarted, joined or left since the snapshots were named, so the count of writes has a gap",
 	flawOrder:       "the order of a conditional write and a simultaneous write to its row is unknown",
+	flawDoubtful:    "the signs that a snapshot was taken without --skip-flush may come from another flush or a compaction (without that option, all is well)",
 	flawFailed:      "an INSERT or a DELETE has failed, and may have reached only the origin",
 }
 
 // anyFlaw is the set of all flaws. graveFlaws is the set of those that stop the switch, unless the operator accepts an inexact copy.
 const (
 	anyFlaw    = ^metadata.Flaws(0)
-	graveFlaws = anyFlaw &^ flawOldSender
+	graveFlaws = anyFlaw &^ (flawOldSender | flawDoubtful)
 )
 
 // flawsOf returns the flaws of a table, without those that the operator has ruled out by an --ignore option.
@@ -136,6 +138,8 @@ func (s *Service) audit(m *metadata.Migration, now *metadata.Census) {
 		addFlaws(m, flawUncounted, all...)
 	case was.Runs != now.Runs:
 		addFlaws(m, flawUncounted, foreignTables(was, now)...)
+		// The node has also forgotten the windows of earlier conditional writes.
+		addFlaws(m, flawUncounted, sliceutil.Filter(all, func(t string) bool { return m.Flaws[t]&flawConditional != 0 })...)
 	default:
 		addFlaws(m, flawForeign, foreignTables(was, now)...)
 		if was.Paxos != now.Paxos {

@@ -122,6 +122,8 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 	}
 	if err != nil {
 		p.noteFailure(w)
+	} else {
+		p.noteLatecomers(w)
 	}
 	p.note(w, oneSided || w.Earlier != nil, err)
 	if applied && err != nil {

@@ -28,6 +28,8 @@ type question struct {
 	Origin []string          `json:"origin,omitempty"`
 	// Keyspaces lists the keyspaces in which askBar blocks writes and imports.
 	Keyspaces []string `json:"keyspaces,omitempty"`
+	// Late lists writes with old timestamps. They come with askServing, which older versions answer too.
+	Late []period `json:"late,omitempty"`
 }
 
 // These are the values of question.Ask. A node that wants to answer "no" returns an error.
@@ -163,7 +165,7 @@ func (s *Service) answer(ctx context.Context, q *question, a *answer) (err error
 	s.gate.leave()
 	switch q.Ask {
 	case askServing:
-		return nil
+		return p.judgeLatecomers(ctx, q.Late)
 	case askRetry:
 		p.open.retryStuck()
 		return p.tryAgain(ctx)

@@ -58,6 +58,10 @@ type Service struct {
 	// The two backlogs belong to the Service, because they must outlast a change of the login.
 	windows      backlog[*window]
 	pendingFlaws backlog[pendingFlaw]
+	// pastWindows holds the windows of all conditional writes through this node. latecomers holds the late writes of which the other nodes
+	// have not been told, and the semaphore "telling" is held while they are told.
+	pastWindows, latecomers periods
+	telling                 chan struct{}
 }
 
 // This type is this node's state in one migration. None of that state survives a restart.
@@ -100,7 +104,7 @@ func (t *trouble) get() error {
 // New returns a Service that already answers other nodes. It does nothing else until Run is called.
 func New(o Options) *Service {
 	s := &Service{o: o, node: localNode{o.Node.Backend(), o.Node.Hints}, port: o.Node.MigrationPort(), clock: o.Node.Clock(), random: rand.Uint64, logins: logins{fs: o.FS, dir: o.Dir}}
-	s.process = rand.Uint64() | 1
+	s.process, s.telling = rand.Uint64()|1, make(chan struct{}, 1)
 	s.dial = func(hosts []string, login admin.OriginLogin) (source, error) { return s.connect(hosts, login) }
 	o.Node.MigrationPort().Serve(s.serve)
 	return s
@@ -190,6 +194,8 @@ func (s *Service) Run(ctx context.Context) {
 		if !s.Active() {
 			s.windows.clear()
 			s.pendingFlaws.clear()
+			s.pastWindows.take()
+			s.latecomers.take()
 			// forgetLogin logs its own error.
 			_ = s.forgetLogin()
 		}

@@ -165,6 +165,8 @@ func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, err
 		}
 		out.Spans[name] = cluster.SpansOf(ring.NewPlacement(ring.New(nodes), strategy, nodes[i]), out.Host, r.node.Partitioner())
 	}
+	// The snapshot may be taken again, and then needs a new witness. Without one, its evidence is merely weaker.
+	_ = r.origin.LeaveWitness(ctx, fmt.Sprint(c.Tag, "-", r.clock.Wall().UnixMicro()))
 	// After an error no table is known to be unwritten, and each one needs evidence of a flush.
 	unwritten, _ := r.origin.Unwritten(ctx, out.Host)
 	flush := &admin.FlushCheck{Optional: m.AcceptInexact}
@@ -202,6 +204,7 @@ func (s *Service) noteSent(ctx context.Context, sent *admin.Shipment) (complete 
 		c := *m.Snapshots
 		if sent.Flush != nil {
 			addFlaws(m, flawUnflushed, sliceutil.Map(s.tablesWith(m, sent.Flush.Unproved), nameOf)...)
+			addFlaws(m, flawDoubtful, sliceutil.Map(s.tablesWith(m, sent.Flush.Doubtful), nameOf)...)
 		} else if m.Audited {
 			addFlaws(m, flawOldSender, sliceutil.Map(s.tablesWith(m, c.Tables), nameOf)...)
 		}

@@ -247,6 +247,7 @@ func (w *world) start(h *host) *life {
 	l := &life{host: h, w: w}
 	l.ctx, l.end = context.WithCancel(context.Background())
 	s := &Service{o: Options{MaxOpenBytes: 1 << 20, Log: slog.New(slog.DiscardHandler)}, node: l, port: l, clock: l, logins: logins{fs: h.disk, dir: "data"}}
+	s.telling = make(chan struct{}, 1)
 	if w.seed%5 == 0 {
 		s.o.MaxOpenBytes = 14 * sizeOf(string(make([]byte, 24))) // for fewer keys than the clients write
 	}

@@ -120,6 +120,9 @@ func (w *twins) followAdvice(step ...string) {
 	for try := 0; ; try++ {
 		out, err := w.to.Migrate(0, step...)
 		switch {
+		// A snapshot without the system keyspace, for example, is right but has only weak evidence of that.
+		case err == nil && strings.Contains(out, "was taken without --skip-flush") && strings.Count(out, "Not known to be exact") <= 1:
+			return
 		case err == nil && !w.byCQL && strings.Contains(out, "Warning"):
 			w.Fatal(out)
 		case err == nil:

@@ -104,11 +104,24 @@ func (r *restorer) checkFlushed(ctx context.Context, from *foreign.Node, x *admi
 		r.Report.printf("Warning: an older version has named this snapshot, so nothing checks that it was taken without --skip-flush")
 		return nil
 	}
-	flushed, err := from.Flushed(ctx, x.Tag)
-	unproved := sliceutil.Filter(r.tables, func(t *schema.Table) bool {
-		return slices.Contains(x.Flush.Unproved, t.ID) && !slices.ContainsFunc(flushed, func(f folder.Listed) bool { return isFolderOf(f, t) })
-	})
-	x.Flush.Unproved = sliceutil.Map(unproved, func(t *schema.Table) schema.UUID { return t.ID })
+	evidence, err := from.Flushed(ctx, x.Tag)
+	tables := map[foreign.Evidence][]*schema.Table{}
+	for _, t := range r.tables {
+		best := foreign.NoFlush
+		for e, folders := range evidence {
+			if slices.ContainsFunc(folders, func(f folder.Listed) bool { return isFolderOf(f, t) }) {
+				best = max(best, e)
+			}
+		}
+		if slices.Contains(x.Flush.Unproved, t.ID) {
+			tables[best] = append(tables[best], t)
+		}
+	}
+	unproved, idOf := tables[foreign.NoFlush], func(t *schema.Table) schema.UUID { return t.ID }
+	x.Flush.Unproved, x.Flush.Doubtful = sliceutil.Map(unproved, idOf), sliceutil.Map(tables[foreign.SomeFlush], idOf)
+	if len(x.Flush.Doubtful) > 0 {
+		r.Report.printf("Warning: the files do not prove that the snapshot was taken without --skip-flush. If it had that option, take and send it again")
+	}
 	if err != nil || len(unproved) == 0 || x.Flush.Optional {
 		return err
 	}
