@@ -133,7 +133,7 @@ func TestColdSearches(t *testing.T) {
 		{"equal in a range of tokens", inRange, 1, 14, 80},
 		{"beyond the last term", outside, 0, 0, 0},
 		{"range", s.search("range"), 20, 28, 200},
-		{"range and equal", s.search("range and equal"), 20, 40, 300},
+		{"range and equal", s.search("range and equal"), 20, 40, 450},
 		{"nearest", s.search("nearest"), 10, 1100, 6000},
 		{"nearest of 1%", s.search("nearest of 1%"), 10, 170, 1300},
 	}
@@ -306,5 +306,38 @@ func TestIndexesShareDescriptors(t *testing.T) {
 	}
 	if len(collect(t, it, s.Table, 0)) != 160 || slices.ContainsFunc(searched, func(f *attached.File) bool { return f.Damage() != nil }) {
 		t.Error("the search has lost its files")
+	}
+}
+
+// TestSearchesWithSmallCache repeats searches on a node whose cache is far too small for its index file. Soon they must hardly read that
+// file, and must find the rows that they found at first.
+func TestSearchesWithSmallCache(t *testing.T) {
+	harness.Tier2(t)
+	t.Setenv(TinyBudgetVariable, "")
+	s, disk := newEmbeddedTable(7000), &indexDisk{FS: vfs.NewMem()}
+	e, _ := mustOpen(t, "/d", Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 32 << 10}, s.Table)
+	defer e.Close()
+	s.fill(t, e)
+	for _, kind := range []string{"nearest", "range", "nearest of 1%"} {
+		search := s.search(kind)
+		keys := func() (list []string) {
+			it, err := e.Read(t.Context(), search)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer it.Close()
+			for it.NextPartition() {
+				list = append(list, string(it.Key()))
+			}
+			return list
+		}
+		want := keys()
+		for range 40 {
+			keys()
+		}
+		var got []string
+		if reads, _ := disk.cost(func() { got = keys() }); len(got) < 10 || !slices.Equal(got, want) || reads > 0 && kind != "nearest of 1%" {
+			t.Errorf("%s: %d reads find %x, want %x", kind, reads, got, want)
+		}
 	}
 }

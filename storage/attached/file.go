@@ -85,6 +85,7 @@ func (f *File) Shared() bool { return f != nil && f.holders.Load() > 1 }
 func (f *File) Release() {
 	if f != nil && f.holders.Add(-1) == 0 {
 		_ = f.in.Close() // only read
+		f.dropHot()
 		f.cache.Forget(f.id)
 		f.cache.Hold(-f.memory)
 	}

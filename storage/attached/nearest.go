@@ -23,7 +23,8 @@ const (
 	siftShare = 12
 )
 
-// hit is a row that a vector index has found. Its score comes from the indexed vector, which a later write may have replaced.
+// hit is a row that a vector index has found. Its score comes from the indexed vector, which a later write may have replaced. It
+// may also be just an upper bound (see vector.Graph.Estimate).
 type hit struct {
 	index.Entry
 	score float32
@@ -158,6 +159,9 @@ func (s *Search) siftFirst() {
 	}
 }
 
+// firstLimit returns how many hits a search for the given number of rows first takes from each ranking.
+func firstLimit(wanted int) int { return 2*wanted + 4 }
+
 // nextHit returns the best remaining hit of all rankings. The result "more" is false when no hit is left, or when a ranking has reached
 // maxHits.
 func (s *Search) nextHit(rankings []*ranking, wanted int) (h hit, more bool) {
@@ -169,7 +173,7 @@ func (s *Search) nextHit(rankings []*ranking, wanted int) (h hit, more bool) {
 			}
 			// Search again with a higher limit. The new list repeats the earlier hits, which the caller skips. The list must still be read
 			// from the start, because the wider search may have found better hits.
-			r.limit = max(4*r.limit, 2*wanted+4)
+			r.limit = max(4*r.limit, firstLimit(wanted))
 			s.guardIn(r.file, func() { r.hits, r.all = r.best(r.limit) })
 		}
 		if len(r.hits) > 0 && (first == nil || r.hits[0].Score > first.hits[0].Score) {
@@ -254,7 +258,13 @@ func (s *Search) bestOfPart(r *vectorReader, first, end uint32, query []float32,
 	g, top, left := r.graph(), vector.Top{Limit: limit}, int(end-first)
 	if len(s.sieves) > 0 {
 		subset, left = r.sifted(s.sieves), min(left, int(s.expected()))
-	} else if g != nil && g.WidthFor(limit, left) > 0 && !isFew(left, r.set.Dim) {
+	}
+	// Codes are kept in memory only if the cache is too small for the part. Each hit's row is read and scored anyway, so the vectors need not
+	// be read too. If the first hits do not settle the search, the codes may be too coarse, and the next round uses the vectors.
+	if r.codes != nil && limit == firstLimit(s.read.Nearest.Limit) && g.Estimate(query, first, end, subset, &top) {
+		return top.Hits(), len(top.Hits()) < limit
+	}
+	if subset == nil && g != nil && g.WidthFor(limit, left) > 0 && !isFew(left, r.set.Dim) {
 		g.Search(query, g.WidthFor(limit, left), first, end, &top)
 		if hits := top.Hits(); len(hits) >= limit/2 {
 			return hits, false

@@ -36,7 +36,8 @@ type Options struct {
 	// This field identifies the SSTable to which the file must belong.
 	Of          string
 	Partitioner token.Partitioner
-	// Cache, Waits and Handles may be nil.
+	// Budget, Cache, Waits and Handles may be nil.
+	Budget  *sstable.Budget
 	Cache   *cache.Cache
 	Waits   *sstable.DiskWaits
 	Handles *vfs.Handles
@@ -58,6 +59,7 @@ func Open(fsys vfs.FS, dir, name string, o Options) (*File, error) {
 	}
 	name = path.Join(dir, name)
 	f := &File{pages: pages{in: in, name: name, cache: o.Cache, id: o.Cache.NewFile(), waits: o.Waits}, partitioner: o.Partitioner}
+	f.budget, f.missed = o.Budget, f.missedAt
 	if err := f.describe(o.Of); err != nil {
 		_ = in.Close() // only read
 		return nil, fmt.Errorf("%s: %w", name, err)

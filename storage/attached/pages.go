@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"sync/atomic"
 
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -47,6 +48,10 @@ type pages struct {
 	// id identifies the file in the cache.
 	id    uint64
 	waits *sstable.DiskWaits
+	// hot is nil until a search has missed a full cache, which is reported to the function "missed".
+	hot    atomic.Pointer[hotBlobs]
+	missed func(offset int64)
+	budget *sstable.Budget
 	pageSums
 	// taken holds the checksums of all pages, for a file that stores no page checksums itself. The checksums were computed when the whole
 	// file was verified.
@@ -161,6 +166,10 @@ func (w *window) piece(at, until int64) ([]byte, error) {
 	if b := w.last.from(at); b != nil {
 		return b, nil
 	}
+	if kept := w.keptAt(at); kept != nil {
+		w.last = *kept
+		return w.last.from(at), nil
+	}
 	page := at / pageBytes
 	switch w.use {
 	case searching:
@@ -180,6 +189,9 @@ func (w *window) piece(at, until int64) ([]byte, error) {
 	}
 	if until == 0 {
 		return nil, nil
+	}
+	if w.budget != nil && w.use != building && !w.cache.Wants(w.id, page, sheetBytes) {
+		w.missed(at)
 	}
 	if err := w.load(page, (min(until, w.Length)-1)/pageBytes-page+1); err != nil {
 		return nil, err

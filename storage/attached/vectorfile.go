@@ -28,6 +28,8 @@ type vectorReader struct {
 	// sheets remembers the sheets (runs of pages) that the cache has returned for this part, so that a search in memory looks up each
 	// sheet only once. A disk read clears the array, because the cache may then be evicting those sheets.
 	sheets [1024]stretch
+	// codes holds the quantized codes of the part if they are kept in memory as a whole, and is nil otherwise.
+	codes []byte
 	// loaded is true once a batch has been read from the disk. The windows then hold memory.
 	loaded bool
 }
@@ -41,6 +43,11 @@ func (r *vectorReader) open(f *File, p *part, u use) {
 	r.sizes = [...]int{vector.VectorArray: 4 * r.set.Dim, vector.CodeArray: r.set.CodeSize(), vector.LinkArray: 4 * vector.Degree, vector.TwinArray: 4}
 	r.shift = bits.TrailingZeros(uint(r.set.PerChunk()))
 	r.point(&f.pages, u)
+	if r.Has(vector.CodeArray) {
+		if kept := f.keptAt(p.Graph.Codes[0]); kept != nil {
+			r.codes = kept.from(p.Graph.Codes[0])
+		}
+	}
 }
 
 func (r *vectorReader) point(p *pages, u use) {
@@ -52,7 +59,7 @@ func (r *vectorReader) point(p *pages, u use) {
 		r.scattered[i].open(p, max(u, sampling))
 	}
 	clear(r.sheets[:])
-	r.rows.file, r.rows.part = r.file, nil
+	r.rows.file, r.rows.part, r.codes = r.file, nil, nil
 }
 
 // release returns the reader to its pool, after clearing the references that would keep a file or its pages alive.
@@ -141,13 +148,23 @@ const gapBytes = 4 * pageBytes
 // Items implements vector.Source.
 func (r *vectorReader) Items(a vector.Array, at []uint32) [][]byte {
 	size, items, whole := r.sizes[a], r.items[:len(at)], true
+	if a == vector.CodeArray && r.codes != nil {
+		for i, x := range at {
+			items[i] = r.codes[int(x)*size:][:size]
+		}
+		return items
+	}
 	for i, x := range at {
 		from, _ := r.place(a, x)
 		n := from / sheetBytes
 		known := &r.sheets[uint64(n)%uint64(len(r.sheets))]
 		b := known.from(from)
 		if b == nil {
-			*known = stretch{n * sheetBytes, must(r.scattered[i].sheet(n, false))}
+			if kept := r.file.keptAt(from); kept != nil {
+				*known = *kept
+			} else {
+				*known = stretch{n * sheetBytes, must(r.scattered[i].sheet(n, false))}
+			}
 			b = known.from(from)
 		}
 		if b != nil && len(b) < size { // the item goes on in the next sheet

@@ -256,15 +256,15 @@ func oldestL0(free []*Table, running *overlapIndex) (picked []*Table) {
 }
 
 // This method picks small SSTables of level 0 that are worth merging within that level. It returns nil if there are none. An SSTable takes
-// part only if it is tiny, or if all smaller SSTables together are about as large as it is. With that rule, each byte is rewritten only a
-// logarithmic number of times.
+// part only if it is tiny, or if all smaller SSTables together are at least two and a half times as large as it is. So four SSTables of
+// about one size are merged at once, and each byte is rewritten only a few times.
 //
 // Deviation: Cassandra merges all of a small level 0 after each flush.
 func (s *leveled) smallest(tables []*Table) (worth []*Table) {
 	slices.SortFunc(tables, bySize)
 	smaller := int64(0)
 	for i, t := range tables {
-		if i > 0 && smaller+t.Size <= s.o.tableSize && t.Size <= max(smaller+smaller/4, s.o.tableSize/tinyPart) {
+		if i > 0 && smaller+t.Size <= s.o.tableSize && t.Size <= max(smaller*2/5, s.o.tableSize/tinyPart) {
 			worth = tables[:i+1]
 		}
 		smaller += t.Size

@@ -143,7 +143,8 @@ func TestNext(t *testing.T) {
 		{"expired above what it hides", "SizeTiered", join(many(1, 3, 1), many(4, 1, 1, expiredAt(old))), "", "COMPACTION [1 2 3 4] L0"},
 
 		{"one table in level 0", "Leveled", many(1, 1, 200), "", "nothing"},
-		{"little of level 0 stays there", "Leveled", many(1, 2, 20), "", "COMPACTION [1 2] L0"},
+		{"little of level 0 stays there", "Leveled", many(1, 4, 20), "", "COMPACTION [1 2 3 4] L0"},
+		{"three flushes wait for a fourth", "Leveled", many(1, 3, 20), "", "nothing"},
 		{"level 0 with what it overlaps", "Leveled", join(many(1, 2, 100), []*Table{tb(3, 160, 0, 100, level(1)), tb(4, 160, 200, 300, level(1))}), "",
 			"COMPACTION [1 2 3 4] L1"},
 		{"level 0 meets a busy level 1", "Leveled", join(many(1, 2, 100), []*Table{tb(3, 160, 0, 100, level(1))}), "3", "nothing"},

@@ -38,6 +38,7 @@ func openBig(r *Reader) (partitionIndex, error) {
 		return nil, err
 	}
 	x.name, x.size = x.pages.name, x.pages.length
+	r.chunkMap.Plan(8*ceilDiv(r.data.length, r.mapStep()), x.size)
 	if err := x.openSummary(); err != nil {
 		x.close()
 		return nil, err
@@ -138,6 +139,10 @@ func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 	w.open(x.pages, 1)
 	if err := w.prefetch(pos, min(end-pos, indexPage)); err != nil {
 		return cache.Entry{}, false, err
+	}
+	// The tables of classic indexes are not ordered by tokens, so they get no chunk map.
+	if r := x.r; r.budget != nil && (!w.lasts() && !w.sparing || r.budget.opts.Restless) && r.order.partitioner != nil && r.chunkMap.part.value.Load() == nil {
+		r.chunkMap.Missed(r.budget, r, x.buildMap)
 	}
 	for sample := true; pos < end; sample = false {
 		if !sample {

@@ -24,11 +24,15 @@ type Budget struct {
 	// memory.
 	clock atomic.Uint64
 	_     [64]byte
+	// building is true while a Shortcut is built in the background. strain counts the calls of noteStrain.
+	building atomic.Bool
+	strain   atomic.Int64
 
 	mu       sync.Mutex // guards the rest, and the fields of partState that say so
 	fixed    int64      // bytes that cannot be evicted
 	loaded   int64      // bytes of the parts that are resident or being loaded
-	wanted   int64      // bytes of all parts
+	wanted   int64      // bytes of all parts, and of the Shortcuts in memory
+	swept    uint64     // the clock when unused Shortcuts were last dropped
 	resident []evictable
 	// hand is the eviction cursor, an index into b.resident. The next search for rarely used metadata to evict begins there.
 	hand     int
@@ -74,6 +78,14 @@ const (
 // freeLocked returns the bytes that are left for loading more SSTable metadata. A negative result means that metadata must be evicted.
 func (b *Budget) freeLocked() int64 {
 	return max(b.opts.Limit-b.fixed, b.opts.Limit/leastRoom) - b.loaded
+}
+
+// lackingLocked returns how many bytes must be evicted before a part can be loaded. A Shortcut leaves room for the metadata of new SSTables.
+func (b *Budget) lackingLocked(s *partState) int64 {
+	if s.optional && !b.opts.Restless {
+		return s.size + b.opts.Limit/leastRoom - b.freeLocked()
+	}
+	return s.size - b.freeLocked()
 }
 
 // charge adds the given number of bytes to the memory that cannot be evicted. It evicts SSTable metadata to make room for them. A negative
@@ -123,15 +135,18 @@ func (b *Budget) reserve(s *partState) bool {
 }
 
 func (b *Budget) reserveLocked(s *partState) bool {
-	if s.phase != absent || s.size > b.freeLocked() {
+	if s.phase != absent || b.lackingLocked(s) > 0 {
 		return false
 	}
 	s.phase, s.misses = loading, 0
-	b.addLocked(s.size)
+	b.addLocked(s, s.size)
 	return true
 }
 
-func (b *Budget) addLocked(bytes int64) {
+func (b *Budget) addLocked(s *partState, bytes int64) {
+	if s.optional {
+		b.wanted += bytes
+	}
 	b.loaded += bytes
 	b.opts.Cache.Hold(bytes)
 }
@@ -160,7 +175,7 @@ func (b *Budget) competeLocked(s *partState, now time.Time) bool {
 	needed := leastMisses + s.size/missBytes
 	if b.opts.Restless {
 		needed = 2
-	} else {
+	} else if !s.optional {
 		b.shortage.note(s, now)
 	}
 	if s.misses++; s.misses == 1 {
@@ -171,9 +186,9 @@ func (b *Budget) competeLocked(s *partState, now time.Time) bool {
 	}
 	s.misses = 0
 	var cold []evictable
-	lacking := s.size - b.freeLocked()
+	lacking := b.lackingLocked(s)
 	for steps := min(int64(len(b.resident)), leastSearch+lacking/searchBytes); steps > 0 && lacking > 0; steps-- {
-		if p := b.nextLocked(); p.state().used.Load() < s.since {
+		if p := b.nextLocked(); p.state().used.Load() < s.since || p.state().optional && !s.optional {
 			cold, lacking = append(cold, p), lacking-p.state().size
 		}
 	}
@@ -204,7 +219,7 @@ func (b *Budget) finish(p evictable, set func(), failed partPhase) {
 	case s.phase != loading:
 	case set == nil:
 		s.phase = failed
-		b.addLocked(-s.size)
+		b.addLocked(s, -s.size)
 	default:
 		set()
 		s.phase, s.slot, b.resident = resident, int32(len(b.resident)), append(b.resident, p)
@@ -217,7 +232,7 @@ func (b *Budget) evictLocked(p evictable) {
 	b.resident[s.slot], b.resident[last].state().slot = b.resident[last], s.slot
 	b.resident[last], b.resident = nil, b.resident[:last]
 	s.phase = absent
-	b.addLocked(-s.size)
+	b.addLocked(s, -s.size)
 	p.drop()
 }
 
@@ -235,9 +250,11 @@ func (b *Budget) withdraw(p evictable) {
 	case resident:
 		b.evictLocked(p)
 	case loading:
-		b.addLocked(-s.size)
+		b.addLocked(s, -s.size)
 	}
-	s.phase, b.wanted = withdrawn, b.wanted-s.size
+	if s.phase = withdrawn; !s.optional {
+		b.wanted -= s.size
+	}
 }
 
 // BudgetStats describes the use of a Budget, in bytes.

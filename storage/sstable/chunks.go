@@ -202,6 +202,21 @@ func (df *dataFile) extent(i int, held *numberBlock) (off, n int64, err error) {
 	return int64(start), int64(end - start - 4), nil
 }
 
+// storedBytes returns the size in the file of the chunks from "first" to "last". It returns 0 if their offsets are damaged, which the
+// read of the damaged chunk then reports.
+func (df *dataFile) storedBytes(first, last int, held *numberBlock) int64 {
+	plain := int64(last-first+1) * df.chunk
+	if df.info == nil {
+		return plain
+	}
+	end, size, err := df.extent(last, held)
+	start, _, other := df.extent(first, held)
+	if err != nil || other != nil {
+		return 0
+	}
+	return min(end+size+4-start, 2*plain)
+}
+
 // checksum returns the checksum of the i-th chunk of an uncompressed file.
 func (df *dataFile) checksum(i int, held *numberBlock) (uint32, error) {
 	b, err := df.table.from(i, held, (*numbers).readAll)

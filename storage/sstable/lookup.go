@@ -201,31 +201,15 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 		// The cached position may belong to another key with the same hash, so compare the key there.
 		known = f.open(v, e.Position) == nil && bytes.Equal(f.p.Key, key)
 	}
+	sliced := reversed || slices != nil && (len(slices) != 1 || len(slices[0].Start.Values)+len(slices[0].End.Values) > 0)
 	if !known {
-		var ok bool
 		var err error
-		if e, ok, err = r.index.find(f, k); err != nil || !ok {
+		if e, known, err = f.locate(v, sliced); err != nil || !known {
 			f.excluded = err == nil && r.searchedInVain()
 			return nil, err
 		}
-		if err := f.open(v, e.Position); err != nil {
-			return nil, err
-		}
-		if !bytes.Equal(f.p.Key, key) {
-			if r.desc.BTI() {
-				// The trie only stores prefixes of keys, so this can be another key.
-				f.excluded = r.searchedInVain()
-				return nil, nil
-			}
-			f.p.pos = f.p.start
-			f.p.fail("the index points here for a different key")
-			return nil, f.p.err
-		}
-		if v.keys && !f.w.sparing {
-			r.cache.PutKey(r.id, k.h1, k.h2, e)
-		}
 	}
-	if !reversed && (slices == nil || len(slices) == 1 && len(slices[0].Start.Values)+len(slices[0].End.Values) == 0) {
+	if !sliced {
 		return &f.p, nil
 	}
 	if slices == nil {
@@ -246,6 +230,34 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 	f.s.start(v, &f.p, blocks, slices, reversed)
 	f.p.slices = &f.s
 	return &f.p, nil
+}
+
+// locate opens the partition of the key f.k, which the key cache does not know. The result ok is false if the SSTable lacks the key.
+func (f *Finder) locate(v *Projection, sliced bool) (e cache.Entry, ok bool, err error) {
+	r, k := v.r, &f.k
+	if m := r.chunkMap.Get(r.budget); m != nil {
+		if found, err := f.findByMap(v, m, sliced); err != nil || found != askIndex {
+			return entryOf(f.p.start), found == keyFound, err
+		}
+	}
+	if e, ok, err = r.index.find(f, k); err != nil || !ok {
+		return e, false, err
+	}
+	if err := f.open(v, e.Position); err != nil {
+		return e, false, err
+	}
+	if !bytes.Equal(f.p.Key, k.key) {
+		// A trie only stores prefixes of keys, so it can lead to another key.
+		if !r.desc.BTI() {
+			f.p.pos = f.p.start
+			f.p.fail("the index points here for a different key")
+		}
+		return e, false, f.p.err
+	}
+	if v.keys && !f.w.sparing {
+		r.cache.PutKey(r.id, k.h1, k.h2, e)
+	}
+	return e, true, nil
 }
 
 // firstRows is the number of bytes that a lookup prefetches at the start of a partition. It is about the size of a small partition.

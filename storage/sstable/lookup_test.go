@@ -184,7 +184,7 @@ func read(t testing.TB, p *partition) []unfiltered {
 }
 
 // TestGoldenLookup looks up keys and random slices in both directions and compares with a scan: with a small cache,
-// with one Finder, and without a cache.
+// with one Finder, without a cache, and with a chunk map.
 func TestGoldenLookup(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	lookups := 0
@@ -196,6 +196,9 @@ func TestGoldenLookup(t *testing.T) {
 			options.Cache = nil
 		}
 		v := g.open(t, options).Self()
+		if n%2 == 0 {
+			withMap(t, v.r)
+		}
 		all := scanAll(t, v)
 		for i, st := range all {
 			if len(all) > 100 && i%37 != 0 {

@@ -33,6 +33,8 @@ type partState struct {
 	missedIn uint32
 	slot     int32 // the position in Budget.resident
 	phase    partPhase
+	// optional is true for a Shortcut, whose absence is no shortage.
+	optional bool
 }
 
 // evictable is a piece of SSTable metadata of any type that the Budget can drop from memory.
@@ -74,7 +76,7 @@ func (p *part[T]) preload(r *Reader, load func() (*T, error)) error {
 	if !r.budget.reserve(&p.partState) {
 		return nil
 	}
-	_, err := p.load(r, load)
+	_, err := p.load(r.budget, load)
 	return err
 }
 
@@ -82,16 +84,16 @@ func (p *part[T]) preload(r *Reader, load func() (*T, error)) error {
 func (p *part[T]) offer(r *Reader, v *T) { _ = p.preload(r, func() (*T, error) { return v, nil }) }
 
 // load loads the metadata. Its memory must already be reserved in the Budget.
-func (p *part[T]) load(r *Reader, load func() (*T, error)) (*T, error) {
+func (p *part[T]) load(b *Budget, load func() (*T, error)) (*T, error) {
 	v, err := load()
 	switch {
 	case err == nil:
-		r.budget.finish(p, func() { p.value.Store(v) }, absent)
+		b.finish(p, func() { p.value.Store(v) }, absent)
 		return v, nil
 	case isDamage(err):
-		r.budget.finish(p, nil, unusable)
+		b.finish(p, nil, unusable)
 	default:
-		r.budget.finish(p, nil, absent)
+		b.finish(p, nil, absent)
 	}
 	return nil, err
 }
@@ -110,13 +112,13 @@ func (p *part[T]) missed(r *Reader, load func() (*T, error)) *T {
 		return nil
 	}
 	if p.touch(r.budget); p.size <= awaitedPart {
-		v, _ := p.load(r, load)
+		v, _ := p.load(r.budget, load)
 		return v
 	}
 	if r.Ref() {
 		go func() {
 			defer r.Unref()
-			_, _ = p.load(r, load)
+			_, _ = p.load(r.budget, load)
 			p.touch(r.budget)
 		}()
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -21,6 +22,8 @@ type Projection struct {
 	// partitions (partition.plainHead).
 	plain, plainHeads bool
 	shortHeads        bool // see shortLiveHead
+	// clusteringBytes is the encoded size of a clustering without null or empty values, or 0 if that size varies.
+	clusteringBytes int
 	// chance is the table option crc_check_chance: the probability that a lookup or a Scan verifies the checksum of a
 	// chunk.
 	chance float64
@@ -89,6 +92,9 @@ func (r *Reader) match(t *schema.Table) (*Projection, error) {
 		return nil, err
 	}
 	v.regular, err = v.columns(r.stats.Header.Regular, schema.Regular)
+	if len(v.values) <= groupSize && sliceutil.All(v.values, func(t valueType) bool { return t.fixed >= 0 }) {
+		v.clusteringBytes = 1 + sliceutil.Sum(v.values, func(t valueType) int { return t.fixed })
+	}
 	v.plainHeads = len(v.static.list) == 0
 	v.plain = !v.regular.complex && v.regular.sorted && len(v.regular.list) < manyColumns && len(v.values) <= groupSize
 	return v, err

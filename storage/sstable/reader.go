@@ -32,12 +32,14 @@ type Reader struct {
 	order  partitioned
 	table  *schema.Table // schema according to the header
 	index  partitionIndex
-	cache  *cache.Cache
-	waits  *DiskWaits
-	budget *Budget
-	place  vfs.Place // makes the handles of the files
-	id     uint64    // identifies the SSTable's keys in the cache
-	murmur bool      // tokens are hashes of the keys (Murmur3)
+	// chunkMap replaces the index for most lookups while it is in memory.
+	chunkMap Shortcut[chunkMap]
+	cache    *cache.Cache
+	waits    *DiskWaits
+	budget   *Budget
+	place    vfs.Place // makes the handles of the files
+	id       uint64    // identifies the SSTable's keys in the cache
+	murmur   bool      // tokens are hashes of the keys (Murmur3)
 	// The fields "first" and "last" are the lowest and the highest partition key. Both are nil if the SSTable is empty.
 	first, last           []byte
 	firstToken, lastToken token.Token
@@ -82,8 +84,8 @@ type partitionIndex interface {
 	close()
 }
 
-// Resident is the memory that an open SSTable takes now, in bytes: for the Bloom filter, the index summary, and chunk offsets
-// or checksums.
+// Resident is the memory that an open SSTable takes now, in bytes: for the Bloom filter, the index summary together with the
+// chunk map, and chunk offsets or checksums.
 type Resident struct{ Filter, Summary, Chunks int64 }
 
 // Bytes returns the sum.
@@ -91,7 +93,7 @@ func (r Resident) Bytes() int64 { return r.Filter + r.Summary + r.Chunks }
 
 // Resident returns the SSTable's memory use.
 func (r *Reader) Resident() Resident {
-	return Resident{Filter: r.filter.bytes(), Summary: r.index.memory(), Chunks: r.data.table.whole.bytes()}
+	return Resident{Filter: r.filter.bytes(), Summary: r.index.memory() + r.chunkMap.part.bytes(), Chunks: r.data.table.whole.bytes()}
 }
 
 // OpenOptions are the options of Open.
@@ -151,7 +153,7 @@ func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Re
 
 // fixedBytes is the memory of an open SSTable, not counting its evictable metadata (filter, summary, offsets and checksums) and the slices
 // in its statistics. It includes what the engine, the manifest and compaction keep for each SSTable.
-const fixedBytes = 3200
+const fixedBytes = 3300
 
 func (r *Reader) open(t *schema.Table) error {
 	if err := r.readStatistics(); err != nil {
@@ -179,7 +181,7 @@ func (r *Reader) open(t *schema.Table) error {
 		return corrupt(r.desc.File(CompCompression), 0, "the file is missing")
 	}
 	r.data.pages = &paged{f: r.data.f, name: r.data.name, length: r.data.length, step: r.data.chunk, data: r.data, cache: r.cache,
-		id: r.cache.NewFile(), waits: r.waits}
+		id: r.cache.NewFile(), waits: r.waits, budget: r.budget}
 	if _, err = r.Project(nil); err != nil {
 		return err
 	}
@@ -340,6 +342,7 @@ func (r *Reader) Unref() {
 	}
 	r.closeFiles()
 	r.budget.withdraw(&r.filter)
+	r.chunkMap.Close(r.budget)
 	if r.budget.charge(-r.charged.Load()); r.released != nil {
 		r.released()
 	}

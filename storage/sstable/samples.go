@@ -71,7 +71,7 @@ func (x *bigIndex) openChecked(size int64) error {
 	r := x.r
 	r.budget.declare(&x.samples.partState, size+(r.EstimatedKeys()/defaultInterval+1)*sampleOverhead)
 	if !r.onDemand && r.budget.reserve(&x.samples.partState) {
-		s, err := x.samples.load(r, x.readSamples)
+		s, err := x.samples.load(r.budget, x.readSamples)
 		if err == nil {
 			x.describe(&s.summary)
 		}

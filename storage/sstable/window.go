@@ -22,6 +22,7 @@ type paged struct {
 	cache  *cache.Cache // nil if pages are not cached
 	id     uint64
 	waits  *DiskWaits
+	budget *Budget // nil for files other than Data.db
 	// The flag "read" is true if the cache may hold pages of the file. While the flag is false, closing the file need not call
 	// Cache.Forget, which walks the whole cache.
 	read atomic.Bool
@@ -33,8 +34,12 @@ const indexPage = 4 << 10
 // rawBuffers pools buffers for reading and decompressing.
 var rawBuffers = sync.Pool{New: func() any { return new(rawReader) }}
 
-// load reads the i-th page into dst. The page's checksum is verified with the given probability.
-func (p *paged) load(dst []byte, i int64, chance float64, held *numberBlock) ([]byte, error) {
+// mostRun limits the bytes of one read of consecutive chunks.
+const mostRun = 1 << 20
+
+// load reads the i-th page into dst. If the following chunks will be needed too, the same disk read fetches them for the next calls.
+func (w *window) load(dst []byte, i int64) ([]byte, error) {
+	p := w.p
 	if !p.read.Load() {
 		p.read.Store(true)
 	}
@@ -42,13 +47,28 @@ func (p *paged) load(dst []byte, i int64, chance float64, held *numberBlock) ([]
 		dst = grow(dst[:0], int(min(p.step, p.length-i*p.step)))
 		return dst, p.waits.read(p.f, p.name, dst, i*p.step)
 	}
-	raw := rawBuffers.Get().(*rawReader)
-	raw.reset(p.data, 0)
-	raw.waits = p.waits
-	dst, err := p.data.appendChunk(dst[:0], int(i), raw, held, chance >= 1 || rand.Float64() < chance)
-	raw.f = nil
-	rawBuffers.Put(raw)
+	if w.run == nil {
+		w.run = rawBuffers.Get().(*rawReader)
+		w.run.reset(p.data, 0)
+		w.run.waits = p.waits
+	}
+	last := (min(w.until, p.length, i*p.step+mostRun) - 1) / p.step
+	if w.run.ahead = 0; last > i {
+		w.run.ahead = p.data.storedBytes(int(i), int(last), &w.chunks)
+	}
+	dst, err := p.data.appendChunk(dst[:0], int(i), w.run, &w.chunks, w.chance >= 1 || rand.Float64() < w.chance)
+	if last <= i {
+		w.endRun()
+	}
 	return dst, err
+}
+
+// endRun returns the buffer of stored chunks to its pool. A large buffer is dropped, because every small read could come to hold one.
+func (w *window) endRun() {
+	if w.run.f = nil; cap(w.run.buf) <= scanAhead {
+		rawBuffers.Put(w.run)
+	}
+	w.run = nil
 }
 
 // heldPage is a page that a window holds.
@@ -66,6 +86,8 @@ func (w *window) page(i int64) (b []byte, mine bool, err error) {
 	}
 	if w.before.number == i && w.before.b != nil {
 		w.before, w.latest = w.latest, w.before
+	}
+	if w.latest.number == i && w.latest.b != nil {
 		return w.latest.b, false, nil
 	}
 	if b := p.cache.Page(p.id, i); b != nil {
@@ -73,13 +95,15 @@ func (w *window) page(i int64) (b []byte, mine bool, err error) {
 		return b, false, nil
 	}
 	if w.chunks.sparing = w.sparing; !w.sparing && p.cache.Wants(p.id, i, p.step) {
-		if b, err = p.load(nil, i, w.chance, &w.chunks); err == nil {
+		if b, err = w.load(nil, i); err == nil {
 			p.cache.PutPage(p.id, i, b)
+			w.before, w.latest = w.latest, heldPage{b, i}
 		}
 		return b, false, err
 	}
+	p.budget.noteStrain()
 	own.number = i
-	if own.b, err = p.load(own.b, i, w.chance, &w.chunks); err != nil {
+	if own.b, err = w.load(own.b, i); err != nil {
 		own.b, w.buf = nil, nil
 	}
 	return own.b, true, err
@@ -132,6 +156,9 @@ type window struct {
 	// between two pages.
 	latest, before heldPage
 	raw            rawReader
+	// until is the position up to which the reader expects to need the data. run holds the stored chunks that were read ahead for that.
+	until int64
+	run   *rawReader
 	// chunks is the most recently used block of the chunks' offsets or checksums.
 	chunks numberBlock
 	c      cursor // the cursor returned by at
@@ -145,6 +172,9 @@ const scanAhead = 256 << 10
 func (w *window) open(p *paged, chance float64) {
 	w.p, w.moving, w.chance, w.ahead = p, p.cache == nil, chance, 0
 	w.buf, w.base, w.mine, w.raw.f = nil, 0, false, nil
+	if w.until = 0; w.run != nil {
+		w.endRun()
+	}
 	w.latest.b, w.before.b, w.chunks.of, w.chunks.b = nil, nil, nil, nil
 	for i := range w.passing {
 		w.passing[i].b = w.passing[i].b[:0]
@@ -188,6 +218,7 @@ func (w *window) bytes(pos int64, n int) ([]byte, error) {
 	if w.moving {
 		return w.move(pos, end)
 	}
+	w.until = max(w.until, end)
 	i := pos / w.p.step
 	b, mine, err := w.page(i)
 	if err != nil {

@@ -73,7 +73,7 @@ func (f *File) openIndexes() error {
 	}
 	o := &f.store.set.opts
 	x, err := attached.Open(f.fs, f.dir, f.Descriptor().File(sstable.CompAttached), attached.Options{
-		Of: of, Partitioner: o.Partitioner, Cache: o.Cache, Waits: o.Waits, Handles: o.Handles,
+		Of: of, Partitioner: o.Partitioner, Budget: o.Budget, Cache: o.Cache, Waits: o.Waits, Handles: o.Handles,
 	})
 	if err == nil {
 		f.indexes.set(x)

@@ -297,18 +297,24 @@ func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) 
 	w.enter(&p, 0)
 	w.walk(&p, 0, width)
 	found := make([]uint32, 0, reranked(top.Limit))
+	w.eachFound(first, end, cap(found), func(at uint32, _ float32) { found = append(found, at) })
+	g.Set.score(query, found, top)
+	w.release()
+}
+
+// eachFound calls f with up to "most" of the nearest vectors that a walk has found at the positions [first, end).
+func (w *walker) eachFound(first, end uint32, most int, f func(at uint32, distance float32)) {
 	for _, x := range w.beam {
-		for at := x.at; len(found) < cap(found); {
+		for at := x.at; most > 0; {
 			if at >= first && at < end {
-				found = append(found, at)
+				f(at, x.distance)
+				most--
 			}
 			if at = w.twinOf(at); at == 0 {
 				break
 			}
 		}
 	}
-	g.Set.score(query, found, top)
-	w.release()
 }
 
 // Sift finds the best vectors of a subset without using the graph's links, and adds them to the given Top. It considers only the positions
@@ -316,24 +322,32 @@ func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) 
 func (g *Graph) Sift(query []float32, first, end uint32, of Subset, top *Top) {
 	w := g.walker()
 	p, rough := w.query(query), Top{Limit: 2 * reranked(top.Limit)}
-	switch {
-	case of != nil:
-		of(first, end, func(at []uint32) {
-			for i, d := range w.distances(&p, at) {
-				rough.Offer(at[i], -d)
-			}
-		})
-	case p.code != nil:
-		for at := first; at < end; {
-			for codes := w.codesFrom(at, end); len(codes) > 0; codes, at = codes[w.codeSize:], at+1 {
-				rough.Offer(at, -float32(best.Codes(p.code, codes)))
-			}
-		}
-	default:
+	if of != nil || p.code != nil {
+		w.sift(&p, first, end, of, &rough)
+	} else {
 		g.Set.Scan(query, first, end, nil, top)
 	}
 	g.Set.score(query, sliceutil.Map(rough.Hits(), func(h Hit) uint32 { return h.At }), top)
 	w.release()
+}
+
+// sift offers each vector of a subset to a Top, with its negated distance from p as the score. Without a subset, p must have a code.
+func (w *walker) sift(p *point, first, end uint32, of Subset, top *Top) {
+	if of != nil {
+		of(first, end, func(at []uint32) {
+			for i, d := range w.distances(p, at) {
+				top.Offer(at[i], -d)
+			}
+		})
+		return
+	}
+	for at := first; at < end; {
+		for codes := w.codesFrom(at, end); len(codes) > 0; codes, at = codes[w.codeSize:], at+1 {
+			if score := -float32(best.Codes(p.code, codes)); score > top.floor || !top.cut { // spares most calls
+				top.Offer(at, score)
+			}
+		}
+	}
 }
 
 // codesFrom returns the quantized codes of one or more consecutive vectors from the start of the range [first, end). It may return fewer

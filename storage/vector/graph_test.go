@@ -62,7 +62,15 @@ func TestRecall(t *testing.T) {
 			g.Search(q, 100, 0, none, &walked)
 			g.Sift(q, 0, uint32(s.Len()), nil, &sifted)
 			s.Scan(q, 0, uint32(s.Len()), nil, &exact)
-			for how, top := range map[string]*Top{"Search": &walked, "Sift": &sifted} {
+			tops := map[string]*Top{"Search": &walked, "Sift": &sifted}
+			if estimated := (Top{Limit: 3 * limit}); g.Estimate(q, 0, uint32(s.Len()), nil, &estimated) {
+				for _, h := range estimated.Hits() {
+					if score := s.Metric.Score(q, s.At(h.At)); score > h.Score+1e-6 {
+						t.Errorf("%s: the score %v exceeds its bound %v", c.name, score, h.Score)
+					}
+				}
+			}
+			for how, top := range tops {
 				found[how] += len(slices.DeleteFunc(top.Hits(), func(h Hit) bool { return h.Score < exact.Hits()[limit-1].Score }))
 			}
 		}
