@@ -22,7 +22,7 @@ EARLIER_CHART ?= eac56afa
 # make versions runs this build beside each of these earlier releases.
 RELEASED ?= eac56afa 11f918d7
 
-NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate model indexes powercuts sweep abuse multiply \
+NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate model indexes powercuts sweep abuse multiply instructions \
 	clients tutorial sstables encryption stores feeds medusa migrate versions
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
@@ -257,7 +257,7 @@ neon: ## compare the vector distances in arm64's NEON instructions with those in
 	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
 
 ##@ Benchmarks
-.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage bench-copy bench-migrate restart wide
+.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense instructions bench-serial bench-feed bench-storage bench-copy bench-migrate restart wide
 
 bench: build ## Helenus, Cassandra and a server that stores nothing in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
@@ -295,8 +295,11 @@ bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and t
 bench-index: build ## indexes and vector searches beside Cassandra and faiss in one run, as ratios (needs Python 3)
 	cd integration && ./bench/index.sh $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
-bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra; about four hours (needs Linux, and FUSE with fusermount)
-	cd integration && $(GO) run ./bench -dense 30 -memory 128 $(BENCHFLAGS) $(CURDIR)/$(BIN)
+bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra; under half an hour (needs Linux, and FUSE with fusermount)
+	cd integration && $(GO) run ./bench -dense 30 -memory 128 -seconds 3 -warmup 30 $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
+instructions: build ## the instructions of a write, a read and two searches, held to their budget (needs valgrind on amd64)
+	cd integration && $(GO) run ./bench -instructions $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-serial: build ## the time of a request that only one core can spend, on one node and on three, and one connection on one core and on two
 	cd integration && $(GO) run ./bench -serial $(BENCHFLAGS) $(CURDIR)/$(BIN)

@@ -44,6 +44,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - name: Allow the namespaces in which the manual's commands are tested
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - if: matrix.target == 'instructions'
+        run: sudo apt-get install -y valgrind
       - run: make nightly
         env:
           NIGHTLY: ${{ matrix.target }}

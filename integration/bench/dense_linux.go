@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -19,8 +21,9 @@ type denseRun struct {
 	// missed names the figures in which Helenus falls short of its aim.
 	missed []string
 	// spent says, for each kind of read, where Helenus spends its processor time.
-	spent []spending
-	dir   string
+	spent   []spending
+	dir     string
+	vectors *vectorSet
 }
 
 const (
@@ -156,16 +159,22 @@ type denseRead struct {
 	values     func() []any
 }
 
+// mostDiskReads holds the aims for each kind of read that has one.
+var mostDiskReads = map[string]float64{"point": 1.1, "in": 11, "term": 26, "vector": 100}
+
+const leastRecall = 0.95
+
 // denseTable is a table with the statement that fills it.
 type denseTable struct {
+	// define creates the table, and then its indexes.
 	define []string
 	insert string
 	rows   int
 	values func(i int) []any
 }
 
-// denseReads returns the reads of tables that together have -dense times memory_limit.
-func denseReads() []denseRead {
+// kinds returns the reads of tables that together have -dense times memory_limit.
+func (r *denseRun) kinds() []denseRead {
 	count := func(share float64, each, multiple int) int {
 		return (int(*dense*share*float64(*limit<<20))/each/multiple + 1) * multiple
 	}
@@ -185,6 +194,7 @@ func denseReads() []denseRead {
 		"INSERT INTO bench.terms (k, few, v) VALUES (?, ?, ?)", count(.26, denseValue, found), func(i int) []any { return []any{i, i / found, value()} },
 	}
 	set := synthetic("vectors", count(.04, vectorBytes, nearest), 16)
+	r.vectors = set
 	vectors := &denseTable{
 		[]string{"CREATE TABLE bench.vectors (k int PRIMARY KEY, v vector<float, 128>)", "CREATE INDEX ON bench.vectors (v) USING 'sai'"},
 		"INSERT INTO bench.vectors (k, v) VALUES (?, ?)", len(set.base), func(i int) []any { return []any{i, set.base[i]} },
@@ -210,23 +220,9 @@ func denseReads() []denseRead {
 
 // reads fills the tables on a quick disk, and then measures each kind of read on the slow one.
 func (r *denseRun) reads() error {
-	var kinds []denseRead
-	filled := map[*denseTable]bool{}
-	for _, q := range denseReads() {
-		if !wanted(q.name) {
-			continue
-		}
-		kinds = append(kinds, q)
-		for i := 0; i < len(r.targets) && !filled[q.table]; i++ {
-			t, x := r.targets[i], q.table
-			if err := t.define(x.define...); err != nil {
-				return err
-			}
-			if err := errors.Join(t.fill(x.rows, x.insert, x.values), r.settle(t)); err != nil {
-				return fmt.Errorf("%s on %s: %w", x.insert, t.name, err)
-			}
-		}
-		filled[q.table] = true
+	kinds := slices.DeleteFunc(r.kinds(), func(q denseRead) bool { return !wanted(q.name) })
+	if err := r.fillAll(kinds); err != nil {
+		return err
 	}
 	sizes, err := r.each(func(t *target) (float64, error) {
 		r.disks[t].latency.Store(int64(diskLatency))
@@ -249,6 +245,58 @@ func (r *denseRun) reads() error {
 	return nil
 }
 
+// fillAll fills the tables of all servers. The vectors come first, because Cassandra then builds their index for minutes.
+func (r *denseRun) fillAll(kinds []denseRead) (err error) {
+	for _, t := range r.targets {
+		err = errors.Join(err, t.nodetool("setcompactionthroughput", "0"))
+	}
+	filled := map[*denseTable]bool{}
+	for _, q := range slices.Backward(kinds) {
+		for i := 0; i < len(r.targets) && !filled[q.table] && err == nil; i++ {
+			t, x := r.targets[i], q.table
+			if t.name == "cassandra" && !*encrypt {
+				err = share(x, r.targets[0], t)
+			} else if err = t.define(x.define...); err == nil {
+				err = errors.Join(t.fill(x.rows, x.insert, x.values), r.settle(t))
+			}
+		}
+		filled[q.table] = true
+	}
+	for _, t := range r.targets {
+		err = errors.Join(err, r.settle(t), t.nodetool("setcompactionthroughput", "64")) // Cassandra's default, in MiB per second
+	}
+	return err
+}
+
+// share lets Cassandra serve the very SSTables that Helenus has written, which is also far quicker than writing the rows again.
+func share(x *denseTable, from, to *target) error {
+	_, name, _ := strings.Cut(strings.Fields(x.insert)[2], ".")
+	if err := to.define(x.define[0] + " WITH compaction = {'class': 'SizeTieredCompactionStrategy', 'enabled': false}"); err != nil {
+		return err
+	}
+	files, _ := filepath.Glob(filepath.Join(from.data, keyspace, name+"-*", "*-big-*"))
+	folders, err := filepath.Glob(filepath.Join(to.data, keyspace, name+"-*"))
+	if len(files) == 0 || len(folders) != 1 {
+		return fmt.Errorf("%s has %d files in Helenus, and %d folders in Cassandra", name, len(files), len(folders))
+	}
+	for _, file := range files {
+		if !strings.HasSuffix(file, "-Attached.db") && !strings.HasSuffix(file, "-Checksums.db") {
+			err = errors.Join(err, os.Link(file, filepath.Join(folders[0], filepath.Base(file))))
+		}
+	}
+	return errors.Join(err, to.nodetool("refresh", keyspace, name), to.define(x.define[1:]...))
+}
+
+// checkRecall prints which share of the true nearest vectors each server finds.
+func (r *denseRun) checkRecall(text string) error {
+	truth := r.vectors.truth(1)
+	recalls, err := r.each(func(t *target) (float64, error) { return t.recall(text, r.vectors, truth) })
+	if line("vector", "recall", recalls); err == nil && recalls[0] < leastRecall {
+		r.missed = append(r.missed, fmt.Sprint("vector: the recall should be at least ", leastRecall))
+	}
+	return err
+}
+
 // read measures one kind. The servers take turns, after each was warmed up.
 func (r *denseRun) read(q denseRead) error {
 	type sample struct{ reads, kibibytes, cpu, p50 []float64 }
@@ -258,10 +306,10 @@ func (r *denseRun) read(q denseRead) error {
 			disk, duration := r.disks[t], time.Duration(*seconds)*time.Second
 			if round < 0 {
 				samples[t] = new(sample)
+				disk.latency.Store(0) // caches and Cassandra's compiler warm up by the number of requests
 			}
-			if round < 0 && t.name == "cassandra" { // its compiler counts calls, so it gets a quick disk for that
+			if round < 0 && t.name == "cassandra" {
 				duration = time.Duration(*warmup) * time.Second
-				disk.latency.Store(0)
 			}
 			if err := t.awaitRest(r.targets); err != nil {
 				return err
@@ -288,7 +336,11 @@ func (r *denseRun) read(q denseRead) error {
 		}
 		return values
 	}
-	r.judge(q.name, "disk reads", medians(func(s *sample) []float64 { return s.reads }), 1)
+	reads := medians(func(s *sample) []float64 { return s.reads })
+	r.judge(q.name, "disk reads", reads, 1)
+	if most, ok := mostDiskReads[q.name]; ok && reads[0] > most {
+		r.missed = append(r.missed, fmt.Sprint(q.name, ": the disk reads should be at most ", most))
+	}
 	line(q.name, "KiB read", medians(func(s *sample) []float64 { return s.kibibytes }))
 	r.judge(q.name, "us of processor time", medians(func(s *sample) []float64 { return s.cpu }), 1.0/3)
 	line(q.name, "median ms", medians(func(s *sample) []float64 { return s.p50 }))
@@ -296,7 +348,9 @@ func (r *denseRun) read(q denseRead) error {
 	spent, err := t.profiled(q.name, r.dir, partOf, func() (figures, error) {
 		return t.drive(denseWorkers, time.Duration(*seconds)*time.Second, func() error { return expect(q.rows, t.driver.Query(q.text, q.values()...)) })
 	})
-	r.spent = append(r.spent, spent)
+	if r.spent = append(r.spent, spent); err == nil && q.name == "vector" {
+		err = r.checkRecall(q.text)
+	}
 	return err
 }
 
@@ -305,7 +359,7 @@ var strategies = []struct{ name, options string }{
 	{"stcs", "'class': 'SizeTieredCompactionStrategy'"},
 	{"lcs", "'class': 'LeveledCompactionStrategy'"},
 	{"ucs", "'class': 'UnifiedCompactionStrategy'"},
-	{"twcs", "'class': 'TimeWindowCompactionStrategy', 'compaction_window_unit': 'MINUTES', 'compaction_window_size': 2"},
+	{"twcs", "'class': 'TimeWindowCompactionStrategy', 'compaction_window_unit': 'MINUTES', 'compaction_window_size': 1"},
 }
 
 // writes has each server take the same writes at the same rate, beside reads of the rows so far. The bytes are counted when

@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst, -feed, -cores and -serial select the other measurements of docs/performance.md.
+// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst, -feed, -cores, -serial and -instructions select the other measurements of docs/performance.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -48,8 +48,8 @@ var (
 	sizes   = flag.String("sizes", "", "measure tables of so many rows, such as 1e5,1e6,1e7")
 	limit   = flag.Int("memory", 4096, "memory_limit in MiB for -sizes and -dense")
 	dense   = flag.Float64("dense", 0, "measure nodes on a slow disk whose data are so many times -memory")
-	writing = flag.Duration("writing", 20*time.Minute, "with -dense: how long each server is written to with each compaction strategy")
-	rate    = flag.Int("rate", 3000, "with -dense: the writes a second")
+	writing = flag.Duration("writing", time.Minute, "with -dense: how long each server is written to with each compaction strategy")
+	rate    = flag.Int("rate", 6000, "with -dense: the writes a second")
 	burst   = flag.Int("burst", 0, "offer ten times the peak load for so many seconds")
 	cores   = flag.Bool("cores", false, "measure with 1, 2, 4 and more cores")
 	serial  = flag.Bool("serial", false, "measure the work that only one core can do, and how one connection uses two cores")
@@ -59,6 +59,7 @@ var (
 	encrypt = flag.Bool("encrypt", false, "encrypt the files of Helenus at rest; -before with the same program then shows what that costs")
 	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans, -far, -neighbours or -ring; with -index or -dense it replaces Cassandra")
 
+	counted    = flag.Bool("instructions", false, "count the instructions of requests with valgrind, and hold them to their budget")
 	neighbours = flag.Int("neighbours", 0, "measure a light client beside floods, on 1 or 3 nodes")
 	feedRate   = flag.Int("feed", 0, "measure a change feed on three nodes, with so many writes a second")
 	// With little memory for memtables, both servers flush and compact during the measurement; the size of their data
@@ -100,7 +101,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*scans || *shaped || *indexes || *cores || *serial || *sizes != "" || *dense > 0 || *neighbours+*feedRate+*burst+*grow+*far+*bank > 0) {
+	if *report != "" && (*counted || *scans || *shaped || *indexes || *cores || *serial || *sizes != "" || *dense > 0 || *neighbours+*feedRate+*burst+*grow+*far+*bank > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -131,6 +132,8 @@ func run(bin string) error {
 		return runGrow(bin)
 	}
 	switch {
+	case *counted:
+		return runInstructions(bin, dir)
 	case *neighbours > 0:
 		return runNeighbours(bin, dir, *neighbours)
 	case *far > 0:

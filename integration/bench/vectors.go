@@ -151,22 +151,31 @@ func (r *indexRun) search(name string, targets []*target, s *vectorSet, from str
 	text := fmt.Sprint("SELECT k FROM ", from, " ORDER BY v ANN OF ? LIMIT ", nearest)
 	recalls := make([]float64, len(targets))
 	for i, t := range targets {
-		for j, q := range s.queries {
-			it, k := t.driver.Query(text, q).Iter(), 0
-			for it.Scan(&k) {
-				if slices.Contains(truth[j], k) {
-					recalls[i] += 1.0 / nearest / queries
-				}
-			}
-			if err := it.Close(); err != nil {
-				return err
-			}
+		var err error
+		if recalls[i], err = t.recall(text, s, truth); err != nil {
+			return err
 		}
 	}
 	costs, err := r.perQuery(targets, func(t *target, i int) error { return t.driver.Query(text, s.queries[i%queries]).Exec() })
 	line(name, "us", costs)
 	line(name, "recall", recalls)
 	return err
+}
+
+// recall returns the share of the true nearest rows that a server finds.
+func (t *target) recall(text string, s *vectorSet, truth [][]int) (share float64, err error) {
+	for j, q := range s.queries {
+		it, k := t.driver.Query(text, q).Iter(), 0
+		for it.Scan(&k) {
+			if slices.Contains(truth[j], k) {
+				share += 1.0 / nearest / queries
+			}
+		}
+		if err := it.Close(); err != nil {
+			return 0, err
+		}
+	}
+	return share, nil
 }
 
 // besideFaiss measures the search itself in this process, and faiss at the least beam that has the same recall.
