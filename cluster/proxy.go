@@ -143,6 +143,11 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 		return err
 	}
 	defer flying.Add(-1)
+	return px.writeAdmitted(c, ms, kind, cl)
+}
+
+// writeAdmitted is a function of its own because Go makes deferred calls cheap only in functions with few return statements.
+func (px *proxy) writeAdmitted(c *coordinator.Coordinator, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error {
 	if kind == cql.WriteBatch && px.HasPeers() && severalPartitions(ms) {
 		return c.WriteLogged(ms, cl)
 	}

@@ -17,7 +17,7 @@ func (r *Restrictions) AppendSlices(dst []row.Slice, env *Env) (out []row.Slice,
 	if len(r.slices) == 0 {
 		return dst, true, nil
 	}
-	prefixes, last, err := r.prefixes(env)
+	prefixes, last, err := r.prefixes(make([][][]byte, 0, 1), env)
 	if err != nil {
 		return dst, false, err
 	}
@@ -55,19 +55,19 @@ func (r *Restrictions) AppendSlices(dst []row.Slice, env *Env) (out []row.Slice,
 // AppendClusterings appends the clusterings that the restrictions specify, in stored order and without duplicates.
 // The restricted columns must be the first ones, each with an equality or IN.
 func (r *Restrictions) AppendClusterings(dst [][][]byte, env *Env) ([][][]byte, error) {
-	prefixes, _, err := r.prefixes(env)
+	prefixes, _, err := r.prefixes(make([][][]byte, 0, 1), env)
 	return append(dst, prefixes...), err
 }
 
 // prefixes returns the clustering prefixes that the equality and IN restrictions allow, in stored order. If a range restriction follows
 // those restrictions, it returns that restriction too.
-func (r *Restrictions) prefixes(env *Env) (list [][][]byte, last *restriction, err error) {
+func (r *Restrictions) prefixes(room [][][]byte, env *Env) (list [][][]byte, last *restriction, err error) {
 	if env.Guard.On(guardrail.CartesianProduct) && r.FullClustering() && r.ClusteringIN() {
 		if err := guardProduct(r.slices, "clustering key", env); err != nil {
 			return nil, nil, err
 		}
 	}
-	list = [][][]byte{make([][]byte, 0, len(r.Table.Clustering))}
+	list = append(room, make([][]byte, 0, len(r.Table.Clustering)))
 	for _, x := range r.slices {
 		switch {
 		case x.kind == isSlice:

@@ -119,14 +119,13 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 	}
 	defer e.tables.BeginWrite().End()
 	stores := e.tables.All()
-	var sampled *table.Store
+	var st, sampled *table.Store
 	var begun time.Time
 	for i := range ms {
 		if ms[i].Counter {
 			return Commit{}, false, errors.New("a counter mutation must go through ApplyCounter")
 		}
-		st := stores.At(ms[i].Table.ID)
-		if st == nil || !st.Serves(ms[i].Table) {
+		if st = stores.At(ms[i].Table.ID); st == nil || !st.Serves(ms[i].Table) {
 			return Commit{}, false, unknownTable(ms[i].Table)
 		}
 		if views.refuse || i < len(views.seen) {
@@ -157,7 +156,9 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 	}
 	if err == nil {
 		for i := range ms {
-			st := stores.At(ms[i].Table.ID)
+			if len(ms) > 1 { // a single mutation's table is known from the loop above
+				st = stores.At(ms[i].Table.ID)
+			}
 			if err = st.Apply(&ms[i], seq, &sc.buffers); err != nil {
 				break
 			}
@@ -209,6 +210,7 @@ func (e *Engine) append(ms []request.Mutation, sc *scratch) (uint64, Commit, err
 	sc.record, tail = request.EncodeInTwo(sc.record[:0], ms)
 	seq, commit, err := e.log.AppendLarge(sc.record, tail)
 	switch {
+	case err == nil:
 	case errors.Is(err, commitlog.ErrTooLarge):
 		err = e.opts.tooLarge(ms, request.EncodedSize(ms))
 	case vfs.IsFull(err):

@@ -100,7 +100,8 @@ func TestColdSearches(t *testing.T) {
 	harness.Tier2(t)
 	t.Parallel()
 	s, disk := newEmbeddedTable(12_000), &indexDisk{FS: vfs.NewMem()}
-	options := Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 32 << 20}
+	// The SSTables get too little memory to keep a blob of the index file.
+	options := Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 32 << 20, SSTableMemory: 8 << 10}
 	e, _ := mustOpen(t, "/d", options, s.Table)
 	s.fill(t, e)
 	file := e.tables.Get(s.ID).Current().Files()[0]
@@ -133,7 +134,7 @@ func TestColdSearches(t *testing.T) {
 		{"equal in a range of tokens", inRange, 1, 14, 80},
 		{"beyond the last term", outside, 0, 0, 0},
 		{"range", s.search("range"), 20, 28, 200},
-		{"range and equal", s.search("range and equal"), 20, 40, 450},
+		{"range and equal", s.search("range and equal"), 20, 40, 300},
 		{"nearest", s.search("nearest"), 10, 1100, 6000},
 		{"nearest of 1%", s.search("nearest of 1%"), 10, 170, 1300},
 	}

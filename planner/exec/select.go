@@ -134,10 +134,18 @@ func (s *selecting) release() {
 	if max(cap(s.scratch), cap(s.json), cap(s.group.buf), 64*cap(s.keys), 64*cap(s.slices), 64*cap(s.cells)) > maxPooled {
 		return // do not keep the memory of a huge row
 	}
-	*s = selecting{
-		keys: s.keys[:0], slices: s.slices[:0], filters: s.filters[:0], spans: s.spans[:0], cells: s.cells[:0], scratch: s.scratch[:0], json: s.json[:0],
-		in: planner.Input{Values: s.in.Values[:0]}, group: s.group.emptied(), notes: s.notes, iterators: s.iterators,
+	// The struct is large. Clearing it in place is much cheaper than copying a literal over it.
+	keys, slices, filters, spans, cells, scratch, json := s.keys, s.slices, s.filters, s.spans, s.cells, s.scratch, s.json
+	values, notes, iterators := s.in.Values, s.notes, s.iterators
+	if g := &s.group; cap(g.first.Values)+cap(g.states)+cap(g.buf)+cap(g.last.buf)+cap(g.started.buf) == 0 {
+		*s = selecting{}
+	} else {
+		emptied := g.emptied()
+		*s = selecting{}
+		s.group = emptied
 	}
+	s.keys, s.slices, s.filters, s.spans, s.cells, s.scratch, s.json = keys[:0], slices[:0], filters[:0], spans[:0], cells[:0], scratch[:0], json[:0]
+	s.in.Values, s.notes, s.iterators = values[:0], notes, iterators
 	selectPool.Put(s)
 }
 

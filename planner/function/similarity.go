@@ -2,7 +2,6 @@ package function
 
 import (
 	"math"
-	"slices"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
@@ -12,7 +11,7 @@ import (
 // Lucene. Source: VectorFcts.
 func similarityFactories() map[string]*factory {
 	isFloats := func(t *types.Type) bool { return t.Kind == types.Vector && t.Elems[0].Kind == types.Float }
-	of := func(zeros bool, f func(a, b []float32) float32) *factory {
+	of := func(zeros bool, f func(a, b []byte) float32) *factory {
 		first := param{name: "vector<float, n>", want: "a float vector argument", sameAs: 1, vectorOf: types.TFloat, accepts: isFloats}
 		second := first
 		second.sameAs = 0
@@ -21,7 +20,7 @@ func similarityFactories() map[string]*factory {
 				return nil, cql.Invalidf("All arguments must have the same vector dimensions")
 			}
 			return scalar(name, args, types.TFloat, func(values [][]byte) ([]byte, error) {
-				a, b := floats(values[0]), floats(values[1])
+				a, b := values[0], values[1]
 				if !zeros && (allZero(a) || allZero(b)) {
 					return nil, cql.Invalidf("Function system.%s doesn't support all-zero vectors.", name)
 				}
@@ -39,51 +38,50 @@ func similarityFactories() map[string]*factory {
 // Similarity returns a similarity function for vectors of floats. The parameter "name" is the suffix of the CQL function's name: "cosine",
 // "euclidean" or "dot_product".
 func Similarity(name string) func(a, b []byte) float32 {
-	f := map[string]func(a, b []float32) float32{"cosine": cosine, "euclidean": euclidean, "dot_product": dotProduct}[name]
-	return func(a, b []byte) float32 { return f(floats(a), floats(b)) }
+	return map[string]func(a, b []byte) float32{"cosine": cosine, "euclidean": euclidean, "dot_product": dotProduct}[name]
 }
 
-// floats decodes a vector of floats.
-func floats(v []byte) []float32 {
-	f := make([]float32, 0, len(v)/4)
-	for ; len(v) >= 4; v = v[4:] {
-		f = append(f, types.Float32(v))
-	}
-	return f
-}
+// floatAt decodes the element at a byte offset of a vector.
+func floatAt(v []byte, i int) float32 { return types.Float32(v[i : i+4 : i+4]) }
 
 // allZero reports whether all elements are zero, so that v has no direction.
-func allZero(v []float32) bool {
-	return !slices.ContainsFunc(v, func(f float32) bool { return f != 0 })
+func allZero(v []byte) bool {
+	for i := 0; i <= len(v)-4; i += 4 {
+		if floatAt(v, i) != 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // cosine returns (1 + cos) / 2.
-func cosine(a, b []float32) float32 {
+func cosine(a, b []byte) float32 {
 	var sum, normA, normB float32
-	for i := range a {
-		sum += a[i] * b[i]
-		normA += a[i] * a[i]
-		normB += b[i] * b[i]
+	for i := 0; i <= len(a)-4; i += 4 {
+		x, y := floatAt(a, i), floatAt(b, i)
+		sum += x * y
+		normA += x * x
+		normB += y * y
 	}
 	cos := float32(float64(sum) / math.Sqrt(float64(normA)*float64(normB)))
 	return (1 + cos) / 2
 }
 
 // euclidean returns 1 / (1 + d²).
-func euclidean(a, b []float32) float32 {
+func euclidean(a, b []byte) float32 {
 	var sum float32
-	for i := range a {
-		d := a[i] - b[i]
+	for i := 0; i <= len(a)-4; i += 4 {
+		d := floatAt(a, i) - floatAt(b, i)
 		sum += d * d
 	}
 	return 1 / (1 + sum)
 }
 
 // dotProduct returns (1 + a·b) / 2.
-func dotProduct(a, b []float32) float32 {
+func dotProduct(a, b []byte) float32 {
 	var sum float32
-	for i := range a {
-		sum += a[i] * b[i]
+	for i := 0; i <= len(a)-4; i += 4 {
+		sum += floatAt(a, i) * floatAt(b, i)
 	}
 	return (1 + sum) / 2
 }

@@ -24,7 +24,7 @@ const (
 	// entryNumbers is the size of the two numbers that end an entry.
 	entryNumbers = 8
 	// guideShare limits the size of a guide: its first level has at most one byte for every guideShare bytes of terms.
-	guideShare = 40
+	guideShare = 20
 )
 
 // excludes reports whether the guide's first and last term show that its index part has no term in the given span. g may be nil.

@@ -7,7 +7,6 @@ import (
 	"sort"
 
 	"github.com/helenusdb/helenus/storage/internal/index"
-	"github.com/helenusdb/helenus/storage/row"
 )
 
 // A row id is the number of a row in its SSTable, so row ids have the same order as the results of a query. The row map of an index file
@@ -133,17 +132,28 @@ func (m *rowMap) entry(id uint32) (e index.Entry) {
 	if next := i/blockRows + 1; 4*int64(next) < offsets[1] {
 		to = int64(m.offsets.uint32(offsets, next))
 	}
-	r := row.Reader{B: m.entries.bytes(entries[0]+from, int(to-from))}
+	b, at, key, keyEnd, n := m.entries.bytes(entries[0]+from, int(to-from)), 0, 0, 0, 0
 	for range i%blockRows + 1 {
-		if n := r.Uvarint(); n > 0 {
-			e.Key, r.B = r.B[:n-1], r.B[n-1:]
+		if n, at = lengthAt(b, at); n > 0 {
+			key, at, keyEnd = at, at+n-1, at+n-1
 		}
-		e.Clustering = r.Bytes()
+		n, at = lengthAt(b, at)
+		at += n
 	}
+	e.Key, e.Clustering = b[key:keyEnd:keyEnd], b[at-n:at:at]
 	if e.Token = m.file.partitioner.Token(e.Key); len(e.Clustering) == 0 {
 		e.Clustering = nil
 	}
 	return e
+}
+
+// lengthAt decodes the uvarint at b[i], and returns it with the offset after it. Unlike binary.Uvarint, it is small enough to be inlined.
+func lengthAt(b []byte, i int) (n, next int) {
+	for shift := 0; ; shift += 7 {
+		if n, i = n|int(b[i]&0x7f)<<(shift&31), i+1; b[i-1] < 0x80 {
+			return n, i
+		}
+	}
 }
 
 // samplesAround finds the rows among which a token must lie. Every few rows, the index has a sample of the row's token. The callback

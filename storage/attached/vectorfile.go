@@ -154,10 +154,18 @@ func (r *vectorReader) Items(a vector.Array, at []uint32) [][]byte {
 		}
 		return items
 	}
+	first, _ := r.place(a, 0)
 	for i, x := range at {
-		from, _ := r.place(a, x)
-		n := from / sheetBytes
+		from := first + int64(x)*int64(size)
+		if a == vector.VectorArray { // only this array consists of several blobs
+			from, _ = r.place(a, x)
+		}
+		n := int64(uint64(from) / sheetBytes)
 		known := &r.sheets[uint64(n)%uint64(len(r.sheets))]
+		if offset := int(from - known.base); offset >= 0 && offset+size <= len(known.b) {
+			items[i] = known.b[offset : offset+size]
+			continue
+		}
 		b := known.from(from)
 		if b == nil {
 			if kept := r.file.keptAt(from); kept != nil {

@@ -9,7 +9,9 @@ import (
 )
 
 // IsFull reports whether an error means that the disk or the user's quota is full.
-func IsFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
+func IsFull(err error) bool {
+	return err != nil && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT))
+}
 
 // IsBroken reports whether an error means that the disk, its file system or the connection to the disk has failed.
 func IsBroken(err error) bool {

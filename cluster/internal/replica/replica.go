@@ -159,6 +159,9 @@ func (r *Replica) Answer(ctx context.Context, dst []byte, rd *request.Read) ([]b
 
 // reasoned adds the protocol's failure reason to an error.
 func reasoned(err error) error {
+	if err == nil {
+		return nil
+	}
 	if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeOverloaded { // overloaded or stopping: a temporary failure
 		return &messaging.Failure{Reason: cql.ReasonTimeout, Text: e.Message}
 	}
