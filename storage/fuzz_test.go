@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -14,7 +15,7 @@ import (
 // no error, and both directions must return the same number of rows.
 func FuzzApply(f *testing.F) {
 	table := modelTable()
-	x := &modelled{table: table, m: newModel(table)}
+	x := &modelled{table: table, m: newModel(table, token.Murmur3{})}
 	w := &world{t: f, r: rand.New(rand.NewPCG(1, 1)), v: variant{jitter: 15, grace: 60}, now: 1000}
 	for range 30 {
 		m, _ := w.mutation(x)

@@ -44,6 +44,7 @@ type fact struct {
 
 // model holds all facts of a table. It considers only those after event floor and up to limit.
 type model struct {
+	partitioner  token.Partitioner
 	t            *schema.Table
 	parts        map[string]*modelPartition
 	floor, limit int
@@ -83,8 +84,8 @@ type livePartition struct {
 	rows   []liveRow
 }
 
-func newModel(t *schema.Table) *model {
-	return &model{t: t, parts: map[string]*modelPartition{}, limit: int(^uint(0) >> 1), forgets: true}
+func newModel(t *schema.Table, p token.Partitioner) *model {
+	return &model{t: t, partitioner: p, parts: map[string]*modelPartition{}, limit: int(^uint(0) >> 1), forgets: true}
 }
 
 // add records facts.
@@ -93,7 +94,7 @@ func (m *model) add(facts []fact) {
 		f := &facts[i]
 		p := m.parts[f.key]
 		if p == nil {
-			p = &modelPartition{key: f.key, tok: token.Murmur3{}.Token([]byte(f.key)), static: &modelRow{}}
+			p = &modelPartition{key: f.key, tok: m.partitioner.Token([]byte(f.key)), static: &modelRow{}}
 			m.parts[f.key] = p
 		}
 		switch {

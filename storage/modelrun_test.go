@@ -26,6 +26,7 @@ var variants = []variant{
 	{name: "wide", old: true, keys: 3, span: 60, pad: 200, jitter: 15, grace: 40, options: func(o *Options) { o.SegmentSize = 64 << 10 }},
 	{name: "no grace", jitter: 0, grace: 0, old: true},
 	{name: "many keys", old: true, keys: 60, jitter: 3, grace: 10},
+	{name: "chunk maps", keys: 60, pad: 200, jitter: 3, grace: 10, options: func(o *Options) { o.SegmentSize, o.tiny = 64<<10, true }},
 }
 
 func (w *world) snapshot() *schema.Snapshot {
@@ -37,7 +38,7 @@ func (w *world) snapshot() *schema.Snapshot {
 }
 
 func (w *world) options() Options {
-	o := Options{FS: w.fs, Sync: SyncBatch, SegmentSize: 8192, Compaction: CompactionOptions{
+	o := Options{FS: w.fs, Partitioner: w.v.tokens(), Sync: SyncBatch, SegmentSize: 8192, Compaction: CompactionOptions{
 		Paused: true, Throughput: -1, Now: func() time.Time { return time.Unix(w.clock.Load(), 0) },
 	}}
 	if w.v.periodic {
@@ -135,7 +136,7 @@ func (w *world) count(x *modelled) {
 			continue
 		}
 		key := int32Value(at.key)
-		b.Reset(x.table, key, token.Murmur3{}.Token(key))
+		b.Reset(x.table, key, w.v.tokens().Token(key))
 		b.Row([][]byte{int32Value(at.c)})
 		c := counted{event: w.event, at: at, gone: w.r.IntN(40) == 0, delta: w.r.Int64N(200) - 100}
 		if c.gone {
@@ -415,6 +416,7 @@ func eachVariant(all []variant, seed uint64) iter.Seq2[uint64, variant] {
 		for i, v := range slices.Concat(all, all) {
 			if i >= len(all) {
 				v = randomOptions(v, random)
+				v.partitioner = []token.Partitioner{token.Murmur3{}, token.RandomPartitioner{}, token.ByteOrdered{}}[(seed+uint64(i))%3]
 			}
 			if !yield(random.Uint64(), v) {
 				return

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"maps"
@@ -93,7 +94,9 @@ func (x *modelled) totals() (counts map[countAt]int64, gone map[countAt]bool) {
 
 // variant is a set of options and workload parameters. The answers must not depend on it.
 type variant struct {
-	name string
+	// partitioner is nil for Murmur3.
+	partitioner token.Partitioner
+	name        string
 	// keys is the number of partitions, span the number of values of a clustering column, pad the length of some texts.
 	keys, span, pad int
 	// jitter is the greatest distance of a timestamp from now; grace is gc_grace_seconds. A purged tombstone is older
@@ -163,7 +166,7 @@ func (w *world) addTable(shape int) {
 	if w.v.table != nil {
 		w.v.table(&t.Options)
 	}
-	x := &modelled{table: t, m: newModel(t), purged: w.now - w.v.grace - w.v.jitter}
+	x := &modelled{table: t, m: newModel(t, w.v.tokens()), purged: w.now - w.v.grace - w.v.jitter}
 	x.m.forgets = w.cuts == nil
 	w.tables = append(w.tables, x)
 }
@@ -261,7 +264,7 @@ func (w *world) mutation(x *modelled) (request.Mutation, []fact) {
 	w.purged = x.purged
 	key := w.key(x.table)
 	var b request.Builder
-	b.Reset(x.table, key, token.Murmur3{}.Token(key))
+	b.Reset(x.table, key, w.v.tokens().Token(key))
 	var facts []fact
 	note := func(f fact) {
 		f.key, f.event = string(key), w.event
@@ -364,7 +367,7 @@ func (w *world) read(x *modelled) request.Read {
 	case 2:
 		bound := func() request.KeyBound {
 			k := w.key(x.table)
-			b := request.KeyBound{Token: token.Murmur3{}.Token(k), Inclusive: w.r.IntN(2) == 0, Open: w.r.IntN(3) == 0}
+			b := request.KeyBound{Token: w.v.tokens().Token(k), Inclusive: w.r.IntN(2) == 0, Open: w.r.IntN(3) == 0}
 			if w.r.IntN(2) == 0 {
 				b.Key = k
 			}
@@ -490,4 +493,8 @@ func (w *world) dropOrAdd(t *schema.Table) *schema.Table {
 	delete(u.ByName, "w")
 	u.Regular = slices.DeleteFunc(u.Regular, func(o *schema.Column) bool { return o.ID == c.ID })
 	return u
+}
+
+func (v *variant) tokens() token.Partitioner {
+	return cmp.Or[token.Partitioner](v.partitioner, token.Murmur3{})
 }
