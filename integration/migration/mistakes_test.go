@@ -58,6 +58,7 @@ func (w *twins) errBeforeCopy() {
 
 // snapshot takes the snapshot of both twins, because its flush can change what a counter does after a deletion.
 func (w *twins) snapshot(tag string) {
+	w.weakEvidence = w.weakEvidence || w.mistakes[noSystemTables] || w.mistakes[skippedFlush]
 	if w.makes(retakenSnapshot) {
 		w.origin.snapshot(w, 0, tag, twinNames...)
 		w.interruptSend()
@@ -120,8 +121,7 @@ func (w *twins) followAdvice(step ...string) {
 	for try := 0; ; try++ {
 		out, err := w.to.Migrate(0, step...)
 		switch {
-		// A snapshot without the system keyspace, for example, is right but has only weak evidence of that.
-		case err == nil && strings.Contains(out, "was taken without --skip-flush") && strings.Count(out, "Not known to be exact") <= 1:
+		case err == nil && w.weakEvidence && strings.Contains(out, "was taken without --skip-flush") && strings.Count(out, "Not known to be exact") <= 1:
 			return
 		case err == nil && !w.byCQL && strings.Contains(out, "Warning"):
 			w.Fatal(out)

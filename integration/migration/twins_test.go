@@ -38,6 +38,8 @@ type twins struct {
 	// mistakes holds what the operator has yet to do wrong. spoiled says that a mistake may have made the current copy inexact.
 	mistakes map[mistake]bool
 	spoiled  bool
+	// weakEvidence says that a snapshot may lack the proof of a flush, so that a warning is right.
+	weakEvidence bool
 }
 
 // TestTwins checks that a move changes no answer, and no effect of a later write. MIGRATE_SEEDS is the number of histories, and
