@@ -7,12 +7,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/helenusdb/helenus/packaging/internal/archive"
 )
 
 // chart packs the Helm chart as helm package does.
 func (r *release) chart() error {
 	source := os.DirFS(filepath.Join(r.root, "docs", "chart"))
-	var list []entry
+	var list []archive.Entry
 	err := fs.WalkDir(source, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -21,7 +23,7 @@ func (r *release) chart() error {
 		if versions := fmt.Appendf(nil, "\nversion: %s\nappVersion: %[1]s\n", r.version); name == "Chart.yaml" && !bytes.Contains(data, versions) {
 			return fmt.Errorf("docs/chart/Chart.yaml must have the version %s", r.version)
 		}
-		list = append(list, entry{name: "helenus/" + name, mode: 0o644, data: data})
+		list = append(list, archive.Entry{Name: "helenus/" + name, Mode: 0o644, Data: data})
 		return err
 	})
 	if err != nil {
@@ -31,5 +33,5 @@ func (r *release) chart() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(writeTarGz(f, list, r.time), f.Close())
+	return errors.Join(r.packer().TarGz(f, list), f.Close())
 }

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/crypto/x509roots/fallback/bundle"
+
+	"github.com/helenusdb/helenus/packaging/internal/archive"
 )
 
 // cassandraID is the user and group of the official image, to whom existing volumes belong.
@@ -31,10 +33,10 @@ func (r *release) image(arch, binary string) error {
 		return err
 	}
 	var plain, layer bytes.Buffer
-	if err := writeTar(&plain, root, r.time); err != nil {
+	if err := r.packer().Tar(&plain, root); err != nil {
 		return err
 	}
-	if err := writeTarGz(&layer, root, r.time); err != nil {
+	if err := r.packer().TarGz(&layer, root); err != nil {
 		return err
 	}
 	var blobs layout
@@ -63,17 +65,17 @@ func (r *release) image(arch, binary string) error {
 		if err != nil {
 			return err
 		}
-		blobs.list = append(blobs.list, entry{name: name, mode: 0o644, data: text})
+		blobs.list = append(blobs.list, archive.Entry{Name: name, Mode: 0o644, Data: text})
 	}
 	f, err := r.create(fmt.Sprintf("helenus-%s-image-linux-%s.tar", r.version, arch))
 	if err != nil {
 		return err
 	}
-	return errors.Join(writeTar(f, blobs.sorted(), r.time), f.Close())
+	return errors.Join(r.packer().Tar(f, blobs.sorted()), f.Close())
 }
 
 // imageRoot returns what is in the image.
-func (r *release) imageRoot(arch, binary string) ([]entry, error) {
+func (r *release) imageRoot(arch, binary string) ([]archive.Entry, error) {
 	program, err := os.ReadFile(binary)
 	if err != nil {
 		return nil, err
@@ -102,11 +104,11 @@ func (r *release) imageRoot(arch, binary string) ([]entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	folder := func(name string, mode int64, owner int) entry {
-		return entry{name: name + "/", mode: mode, owner: owner}
+	folder := func(name string, mode int64, owner int) archive.Entry {
+		return archive.Entry{Name: name + "/", Mode: mode, Owner: owner}
 	}
-	text := func(name, text string, owner int) entry {
-		return entry{name: name, mode: 0o644, data: []byte(text), owner: owner}
+	text := func(name, text string, owner int) archive.Entry {
+		return archive.Entry{Name: name, Mode: 0o644, Data: []byte(text), Owner: owner}
 	}
 	list = append(list,
 		folder("docker-entrypoint-initdb.d", 0o755, 0),
@@ -120,7 +122,7 @@ func (r *release) imageRoot(arch, binary string) ([]entry, error) {
 		text("etc/ssl/certs/ca-certificates.crt", roots.String(), 0),
 		folder("root", 0o700, 0),
 		folder("tmp", 0o1777, 0),
-		entry{name: "usr/local/bin/helenus", mode: 0o755, data: program},
+		archive.Entry{Name: "usr/local/bin/helenus", Mode: 0o755, Data: program},
 		text("usr/share/doc/helenus/LICENSE", string(terms), 0),
 		text("usr/share/doc/helenus/NOTICE", string(notice), 0),
 		text("usr/share/doc/helenus/THIRD-PARTY-LICENSES", string(r.licences), 0),
@@ -129,7 +131,7 @@ func (r *release) imageRoot(arch, binary string) ([]entry, error) {
 	)
 	link := func(to string, names ...string) {
 		for _, name := range names {
-			list = append(list, entry{name: name, link: to})
+			list = append(list, archive.Entry{Name: name, Link: to})
 		}
 	}
 	link("usr/bin", "bin")
@@ -149,11 +151,11 @@ func (r *release) imageRoot(arch, binary string) ([]entry, error) {
 }
 
 // withParents adds the folders that the entries lack, and sorts them by name.
-func withParents(list []entry) []entry {
+func withParents(list []archive.Entry) []archive.Entry {
 	for _, e := range list {
-		for dir := path.Dir(path.Clean(e.name)); dir != "."; dir = path.Dir(dir) {
-			if !slices.ContainsFunc(list, func(x entry) bool { return x.name == dir+"/" }) {
-				list = append(list, entry{name: dir + "/", mode: 0o755})
+		for dir := path.Dir(path.Clean(e.Name)); dir != "."; dir = path.Dir(dir) {
+			if !slices.ContainsFunc(list, func(x archive.Entry) bool { return x.Name == dir+"/" }) {
+				list = append(list, archive.Entry{Name: dir + "/", Mode: 0o755})
 			}
 		}
 	}
@@ -200,11 +202,11 @@ type descriptor struct {
 }
 
 // layout is an OCI image layout under construction.
-type layout struct{ list []entry }
+type layout struct{ list []archive.Entry }
 
 func (l *layout) add(mediaType string, data []byte) descriptor {
 	d := descriptor{MediaType: mediaType, Digest: digest(data), Size: len(data)}
-	l.list = append(l.list, entry{name: blobPath(d.Digest), mode: 0o644, data: data})
+	l.list = append(l.list, archive.Entry{Name: blobPath(d.Digest), Mode: 0o644, Data: data})
 	return d
 }
 
@@ -214,8 +216,8 @@ func (l *layout) addJSON(mediaType string, v any) (descriptor, error) {
 }
 
 // sorted returns the files by name, so that the archive is the same each time.
-func (l *layout) sorted() []entry {
-	slices.SortFunc(l.list, func(a, b entry) int { return strings.Compare(a.name, b.name) })
+func (l *layout) sorted() []archive.Entry {
+	slices.SortFunc(l.list, func(a, b archive.Entry) int { return strings.Compare(a.Name, b.Name) })
 	return l.list
 }
 

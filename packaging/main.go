@@ -21,6 +21,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"github.com/helenusdb/helenus/packaging/internal/archive"
 )
 
 // targets are the systems that a release is for.
@@ -168,6 +170,9 @@ func (r *release) make(goos, arch string) error {
 	}
 	return r.image(arch, binary)
 }
+
+// packer returns the writer of the release's archives.
+func (r *release) packer() archive.Packer { return archive.Packer{Time: r.time} }
 
 // create begins a file of the release.
 func (r *release) create(name string) (*os.File, error) {

@@ -9,6 +9,8 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"github.com/helenusdb/helenus/packaging/internal/archive"
 )
 
 // debianFiles are what the image takes from Debian's packages: by package, the name there and the name in the image.
@@ -39,7 +41,7 @@ Helenus authors also send them to anybody who asks at https://github.com/helenus
 
 // shellAndTools returns the image's shell and tools with their licences. It takes the packages from the folder
 // RELEASE_DEBS, or else downloads them.
-func shellAndTools(arch string) (list []entry, err error) {
+func shellAndTools(arch string) (list []archive.Entry, err error) {
 	dir := os.Getenv("RELEASE_DEBS")
 	if dir == "" {
 		if dir, err = os.MkdirTemp("", "helenus-debs-"); err != nil {
@@ -70,11 +72,11 @@ func shellAndTools(arch string) (list []entry, err error) {
 		}
 	}
 	for name := range strings.FieldsSeq(applets) {
-		list = append(list, entry{name: "usr/bin/" + name, link: "busybox"})
+		list = append(list, archive.Entry{Name: "usr/bin/" + name, Link: "busybox"})
 	}
 	// The sh of busybox would prefer its own nc to the one in PATH.
-	return append(list, entry{name: "usr/bin/sh", link: "bash"},
-		entry{name: "usr/share/doc/helenus/SOURCES", mode: 0o644, data: fmt.Appendf(nil, sourceOffer, versions.String())}), nil
+	return append(list, archive.Entry{Name: "usr/bin/sh", Link: "bash"},
+		archive.Entry{Name: "usr/share/doc/helenus/SOURCES", Mode: 0o644, Data: fmt.Appendf(nil, sourceOffer, versions.String())}), nil
 }
 
 // download fetches the packages of an architecture from the machine's sources. Its lists stay in dir, so it needs no root.
@@ -98,7 +100,7 @@ func download(dir, arch string) error {
 }
 
 // extract returns files of a package, by the ends of their names.
-func extract(deb string, files [][2]string) (list []entry, err error) {
+func extract(deb string, files [][2]string) (list []archive.Entry, err error) {
 	data, err := output("", nil, "dpkg-deb", "--fsys-tarfile", deb)
 	if err != nil {
 		return nil, err
@@ -116,7 +118,7 @@ func extract(deb string, files [][2]string) (list []entry, err error) {
 				if err != nil {
 					return nil, err
 				}
-				list = append(list, entry{name: f[1], mode: h.Mode, data: content})
+				list = append(list, archive.Entry{Name: f[1], Mode: h.Mode, Data: content})
 			}
 		}
 	}
