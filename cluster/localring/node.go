@@ -55,6 +55,12 @@ func (x *Node) ConsoleURL() (url string) {
 	return url
 }
 
+// Inside begins to serve clients in this process, which need no login. It returns nil if the node is down.
+func (x *Node) Inside() (inside *instance.Insider) {
+	x.with(func() { inside = x.run.Inside() })
+	return inside
+}
+
 // Datacenter returns the name of the node's data center.
 func (x *Node) Datacenter() string { return x.cfg.DC }
 

@@ -25,6 +25,9 @@ import (
 // it, stops at the first error, and can later resume at the failed statement. A relative path in a file is resolved against that file's
 // folder.
 type Batch struct {
+	// Consistency is the level with which each file begins. NewBatch sets it to ONE.
+	Consistency cql.Consistency
+
 	session        *remote.Session
 	stdout, stderr io.Writer
 }
@@ -35,7 +38,7 @@ func NewBatch(ctx context.Context, connect func(context.Context) (net.Conn, erro
 	if err != nil {
 		return nil, err
 	}
-	return &Batch{session, stdout, stderr}, nil
+	return &Batch{cql.One, session, stdout, stderr}, nil
 }
 
 // Close closes the connection.
@@ -64,7 +67,7 @@ func (b *Batch) Run(ctx context.Context, path string, done int, ran func(count i
 	}
 	defer f.Close()
 	s := defaultSettings()
-	s.folder, s.check = filepath.Dir(path), checkScript
+	s.folder, s.check, s.firstLevel = filepath.Dir(path), checkScript, b.Consistency
 	var failure error
 	count := 0
 	sh := newShell(b.session, &s, scriptInput(path, f), b.stdout, b.stderr)

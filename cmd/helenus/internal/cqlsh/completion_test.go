@@ -20,7 +20,7 @@ func TestCompletion(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer session.Close()
-	c := newShell(session, nil, nil, io.Discard, io.Discard).newCompleter(nil)
+	c := newShell(session, new(defaultSettings()), nil, io.Discard, io.Discard).newCompleter(nil)
 	for text, want := range map[string]string{ // | is the cursor
 		"sel":                                           "select",
 		"USE k; DR":                                     "DROP",

@@ -32,6 +32,8 @@ type settings struct {
 	// fieldLimit is the maximum size of a field in a CSV file, in bytes.
 	fieldLimit int
 	rc         *rcFile
+	// firstLevel is the consistency level with which each shell and each sourced file begins.
+	firstLevel cql.Consistency
 	// folder is the folder against which relative paths are resolved. "" means the working directory.
 	folder string
 	// The function "check" is called before SOURCE runs a file, and may refuse the file. It may be nil.
@@ -39,7 +41,7 @@ type settings struct {
 }
 
 func defaultSettings() settings {
-	return settings{format: display.Default(), traceWait: 10 * time.Second, fieldLimit: 16 << 20, rc: &rcFile{}}
+	return settings{format: display.Default(), traceWait: 10 * time.Second, fieldLimit: 16 << 20, rc: &rcFile{}, firstLevel: cql.One}
 }
 
 // options holds the values from the command line, the environment and cqlshrc. The sources take precedence in that order.

@@ -42,7 +42,7 @@ type shell struct {
 func newShell(session *remote.Session, s *settings, in *input, stdout, stderr io.Writer) *shell {
 	return &shell{
 		settings: s, session: session, in: in, out: &output{Writer: bufio.NewWriter(stdout), stderr: stderr},
-		level: cql.One, serial: cql.Serial, paging: true, pageSize: defaultPageSize, historyShown: 50,
+		level: s.firstLevel, serial: cql.Serial, paging: true, pageSize: defaultPageSize, historyShown: 50,
 	}
 }
 
