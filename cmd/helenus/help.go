@@ -11,7 +11,7 @@ import (
 
 // verbGroups are the headings of --help, with their verbs in order.
 var verbGroups = []struct{ title, verbs string }{
-	{"Run a node", "start demo cassandra ccm-home"},
+	{"Run a node", "start demo test-server cassandra ccm-home"},
 	{"Work with a running cluster", "cqlsh nodetool backup restore feed bench shrink"},
 	{"Come from Cassandra", "import migrate"},
 	{"Tools", "sstable fql metadata tokens hash-password keygen decrypt"},

@@ -26,9 +26,11 @@ var allowedImports = map[string]string{
 
 	"helenustest": "cluster/instance cluster/instance/config cluster/localring",
 
+	"cmd/helenus/internal/testserver": "cluster/instance cluster/instance/config cluster/localring cmd/helenus/internal/cqlsh cql storage/vfs",
+
 	"cmd/helenus": "cluster/instance/protections cluster cluster/admin cluster/foreign cluster/instance cluster/instance/config cluster/localring cluster/metadata " +
 		"cluster/migration cmd/helenus/fql cmd/helenus/internal/backup cmd/helenus/internal/cqlsh cmd/helenus/internal/loader " +
-		"cmd/helenus/internal/management cmd/helenus/internal/progressbar cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
+		"cmd/helenus/internal/management cmd/helenus/internal/progressbar cmd/helenus/internal/testserver cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
 		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks internal/testutil/faults storage/format " +
 		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
 		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka cluster/instance/outside " +

@@ -40,8 +40,8 @@ func run(args []string) int {
 	}
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageError{flagError(cmd, err), cmd} })
-	root.AddCommand(startCommand(), cassandraCommand())
-	startsNode := len(args) > 0 && (args[0] == "start" || args[0] == "cassandra")
+	root.AddCommand(startCommand(), cassandraCommand(), testServerCommand())
+	startsNode := len(args) > 0 && (args[0] == "start" || args[0] == "cassandra" || args[0] == "test-server")
 	if !startsNode { // setting up the flags of the other verbs would delay a node's start by a millisecond
 		root.AddCommand(demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
 		root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
