@@ -1,0 +1,10 @@
+"""Databases for tests, which speak Apache Cassandra's protocol and start in milliseconds.
+
+with helenus.start(cql="schema.cql") as db:
+    session = Cluster([db.host], port=db.port).connect()
+"""
+
+from ._database import Database, Node, start
+from ._program import HelenusError, program
+
+__all__ = ["Database", "HelenusError", "Node", "program", "start"]
