@@ -1,4 +1,5 @@
-// Command packaging makes what users install: archives, packages, a container image and a Helm chart, with the licences of all that is in them.
+// Command packaging makes what users install: archives, Linux packages, a container image, a Helm chart, and the packages for Python,
+// Node.js and Java, with the licences of all that is in them.
 //
 //	go run . OUT [OS/ARCH ...]
 //
@@ -23,6 +24,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/packaging/internal/archive"
+	"github.com/helenusdb/helenus/packaging/internal/languages"
 )
 
 // targets are the systems that a release is for.
@@ -37,6 +39,7 @@ type release struct {
 	time      time.Time
 	licences  []byte // the texts of all modules in the program
 	made      []string
+	languages *languages.Builder
 }
 
 func main() {
@@ -71,11 +74,16 @@ func run(out string, chosen []string) error {
 	if r.licences, err = r.collectLicences(chosen); err != nil {
 		return err
 	}
+	r.languages = &languages.Builder{Root: r.root, Version: r.version, Licences: r.licences, Packer: r.packer(), Create: r.create}
+	r.languages.FindJava(os.Stdout)
 	for _, t := range chosen {
 		goos, arch, _ := strings.Cut(t, "/")
 		if err := r.make(goos, arch); err != nil {
 			return fmt.Errorf("%s: %w", t, err)
 		}
+	}
+	if err := r.languages.Finish(); err != nil {
+		return err
 	}
 	if err := r.chart(); err != nil {
 		return err
@@ -117,7 +125,7 @@ func begin(clone, out string) (*release, error) {
 }
 
 // releaseFile matches the names of the files that a release consists of.
-var releaseFile = regexp.MustCompile(`^(SHA256SUMS|helenus[-_][0-9].*\.(tar|tar\.gz|tgz|zip|deb|rpm))$`)
+var releaseFile = regexp.MustCompile(`^(SHA256SUMS|helenus[-_][0-9].*\.(tar|tar\.gz|tgz|zip|deb|rpm|whl|jar))$`)
 
 // prepare creates the output folder and removes an earlier release from it. It refuses a folder with other files.
 func prepare(out string) error {
@@ -158,6 +166,9 @@ func (r *release) make(goos, arch string) error {
 		return err
 	}
 	if err := r.archive(goos, arch, binary); err != nil {
+		return err
+	}
+	if err := r.languages.Add(languages.Platform{OS: goos, Arch: arch}, binary); err != nil {
 		return err
 	}
 	if goos != "linux" {
