@@ -325,11 +325,12 @@ wide: ## a partition of 5 M rows and 2 GiB written, read both ways, compacted: h
 ##@ Releases and Kubernetes
 .PHONY: release release-test chart kubernetes
 
-release: ## archives, deb, rpm, container images and the Helm chart in RELEASE (bin/release), of TARGETS="linux/amd64 .." or of all systems (images need Debian's apt-get, or RELEASE_DEBS)
+release: ## archives, deb, rpm, container images, the Helm chart, wheels, npm packages and jars in RELEASE (bin/release), of TARGETS="linux/amd64 .." or of all systems (images need Debian's apt-get, or RELEASE_DEBS; jars need Java and Maven)
 	cd packaging && $(GO) run . $(abspath $(RELEASE)) $(TARGETS)
 
-release-test: ## install the deb, the rpm, the archive, the image and the module as users do, embed its packages, talk to each by cqlsh, and replay what tools do with the image (needs Linux, root, dpkg, rpm, ip and make release)
-	cd packaging && $(GO) vet ./... && $(GO) test . && $(GO) run ./check $(abspath $(RELEASE))
+release-test: ## install the deb, the rpm, the archive, the image, the wheel, the npm package, the jars and the module as users do, embed its packages, talk to each by cqlsh, and replay what tools do with the image (needs Linux, root, dpkg, rpm, ip, Python 3, Node.js, Java, Maven and make release)
+	cd packaging && $(GO) vet ./... && $(GO) test -count=1 . ./internal/... && $(GO) run ./check $(abspath $(RELEASE))
+	packaging/projects/run.sh $(RELEASE) whole python node java spring
 
 chart: $(KUBE)/helm ## helm lint, and the chart's manifests on a real API server (needs micromamba, or Helm, kubectl, etcd and Kubernetes' servers in KUBE)
 	cd integration && PATH="$(abspath $(KUBE)):$$PATH" $(GO) test -vet=off -tags kubernetes -count=1 -run TestManifests ./kubernetes
@@ -342,6 +343,24 @@ kubernetes: $(KUBE)/helm ## the chart, cass-operator's calls and Bitnami's pod o
 
 .cache/kube/bin/helm:
 	micromamba create -q -y -p $(CURDIR)/.cache/kube -c conda-forge kubernetes-server=1.34 kubernetes-client etcd kubernetes-helm=4
+
+##@ The packages for Python, Node.js and Java
+.PHONY: packages packages-test packages-test-java packages-test-node packages-test-python bench-packages
+
+packages: build ## the wheel, the npm package and the jars for this machine, in bin/packages (the jars need Java and Maven)
+	rm -rf bin/packages
+	cd packaging && CGO_ENABLED=0 $(GO) run -trimpath ./local $(CURDIR)/$(BIN) ../bin/packages
+
+# The warnings of javac are the linter of the Java sources.
+packages-test: export MAVEN_OPTS += -Dmaven.compiler.failOnWarning=true -XX:TieredStopAtLevel=1
+packages-test: packages-test-java packages-test-node packages-test-python ## install each package and run one test, or all tests with MODE=whole (needs Python 3, Node.js, Java and Maven)
+
+packages-test-java packages-test-node packages-test-python: packages-test-%: packages
+	packaging/projects/run.sh bin/packages $(or $(MODE),quick) $*
+
+bench-packages: packages ## 100 starts through each package beside the plain program, and a small test suite beside Cassandra (needs Python 3, Node.js, Java and Maven)
+	packaging/projects/run.sh bin/packages starts python node java
+	packaging/projects/run.sh bin/packages suite python
 
 ##@ The web console
 .PHONY: console console-lint console-test
@@ -368,15 +387,15 @@ golangci: ## the further linters of .golangci.yml; the first run compiles them f
 staticcheck: ## staticcheck on the program without build tags; CI has it with the tags, in make golangci
 	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 
-pylint: ## ruff and mypy for the Python of the benchmarks, the tutorial and the reader of encrypted files (needs Python 3)
-	.cache/pylint/bin/python -c 'import mypy, cryptography' 2>/dev/null || { python3 -m venv .cache/pylint && .cache/pylint/bin/pip install -q ruff mypy numpy cryptography; }
-	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/bench integration/encryption integration/tutorial
-	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/bench integration/encryption integration/tutorial
+pylint: ## ruff and mypy for the Python package, the benchmarks, the tutorial and the reader of encrypted files (needs Python 3)
+	.cache/pylint/bin/python -c 'import mypy, cryptography, pytest' 2>/dev/null || { python3 -m venv .cache/pylint && .cache/pylint/bin/pip install -q ruff==0.17.5 mypy==2.4.1 pytest==9.2.0 numpy cryptography; }
+	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/bench integration/encryption integration/tutorial packaging
+	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/bench integration/encryption integration/tutorial packaging/python packaging/projects/python
 
-jslint: $(PAGE)/node_modules ## the console's type checker and eslint on the JavaScript of the tutorial (needs Node.js)
+jslint: $(PAGE)/node_modules ## the console's type checker and eslint on the npm package and the JavaScript of the tutorial (needs Node.js)
 	test -d .cache/jslint/node_modules/cassandra-driver || npm install -s --prefix .cache/jslint --ignore-scripts --no-audit --no-fund cassandra-driver@4.10.0 @eslint/js@10.0.1 @types/node@20
-	cp integration/tutorial/*.mjs .cache/jslint
-	cd .cache/jslint && PATH="$(CURDIR)/$(PAGE)/node_modules/.bin:$$PATH" && tsc --checkJs --strict --noEmit --skipLibCheck --module nodenext --types node notes.mjs && eslint notes.mjs
+	cp -R integration/tutorial/*.mjs packaging/node .cache/jslint && ln -sfn ../node .cache/jslint/node_modules/helenus
+	cd .cache/jslint && PATH="$(CURDIR)/$(PAGE)/node_modules/.bin:$$PATH" && tsc --checkJs --strict --noEmit --skipLibCheck --module nodenext --types node notes*.mjs node/*.js && eslint notes*.mjs node
 
 actionlint: ## check the workflows for GitHub
 	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12

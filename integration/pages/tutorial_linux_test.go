@@ -18,7 +18,7 @@ var (
 	// fenced is a block of the tutorial: a file below its link, or commands with their output.
 	fenced = regexp.MustCompile("(?s)(?:\\[([\\w.]+)\\]\\(([^)]+)\\):\n\n)?```(\\w*)\n(.*?)```")
 	// fetches are the commands that set a language up. Most need a registry, which the page's network does not reach.
-	fetches = regexp.MustCompile(`^(go mod|python3 -m venv|venv/bin/pip|mvn|npm) `)
+	fetches = regexp.MustCompile(`^(go mod|python3 -m venv|venv/bin/pip|mvn|npm|make|for jar) `)
 	// beyondGo are the programs that only make tutorial runs.
 	beyondGo = regexp.MustCompile(`^(venv/bin/python|java|node) `)
 	// needsKafka are the commands that only make feeds runs.

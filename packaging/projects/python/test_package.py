@@ -1,0 +1,88 @@
+"""The options, the errors and the lifetime of a database."""
+
+import os
+import select
+import socket
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import helenus
+import pytest
+
+WRITE_TO_ALL = "CONSISTENCY ALL; INSERT INTO shop.items (id, name) VALUES (2, 'saw')"
+
+
+def cqlsh(db: helenus.Database, statements: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(["helenus", "cqlsh", db.host, str(db.port), "-e", statements], capture_output=True, text=True, check=False)
+
+
+@pytest.mark.parametrize("_round", range(6))
+@pytest.mark.helenus(cql=[Path("schema.cql")])
+def test_each_test_has_a_new_database(helenus_db: helenus.Database, _round: int) -> None:
+    assert cqlsh(helenus_db, "DROP KEYSPACE shop").returncode == 0
+
+
+def test_settings_and_folder(tmp_path: Path) -> None:
+    for cql in (["schema.cql"], []):
+        with helenus.start(directory=tmp_path / "a ü", cql=cql, settings={"cluster_name": "a+b ü%", "auto_snapshot": False}) as db:
+            output = cqlsh(db, "SELECT * FROM shop.items; SELECT cluster_name FROM system.local").stdout
+            assert "hammer" in output and "a+b ü%" in output
+    db.stop()
+    assert "Flushed all memtables" in db.log()
+    with pytest.raises(helenus.HelenusError, match="has stopped"):
+        db.nodes[0].kill()
+
+
+@pytest.mark.parametrize("fault", ["kill", "cut_off", "slow", "slow_link", "slow_disk"])
+@pytest.mark.helenus(nodes=3, cql="schema.cql", settings={"commitlog_sync": "batch"})
+def test_fault_and_recovery(helenus_db: helenus.Database, fault: str) -> None:
+    node = helenus_db.nodes[1]
+    getattr(node, fault)(*([30] if fault.startswith("slow") else []))
+    assert cqlsh(helenus_db, WRITE_TO_ALL).returncode != 0
+    (node.revive if fault == "kill" else node.heal)()
+    deadline = time.monotonic() + 60
+    while cqlsh(helenus_db, WRITE_TO_ALL).returncode != 0:
+        assert time.monotonic() < deadline
+
+
+def test_failed_start_has_the_nodes_message() -> None:
+    with pytest.raises(helenus.HelenusError, match="did you mean num_tokens"):
+        helenus.start(settings={"num_token": 4})
+
+
+@pytest.mark.parametrize("program", ["./missing", "./schema.cql", "false"])
+def test_unusable_program(monkeypatch: pytest.MonkeyPatch, program: str) -> None:
+    monkeypatch.setenv("HELENUS_BIN", program)
+    with pytest.raises(helenus.HelenusError, match="HELENUS_BIN"):
+        helenus.start()
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "def test(helenus_db): assert False",
+        "def test():\n with helenus.start(): assert False",
+        "@pytest.fixture\ndef session(helenus_db): assert False\ndef test(session): pass",
+    ],
+)
+def test_failed_test_shows_the_log(tmp_path: Path, source: str) -> None:
+    (tmp_path / "test_failing.py").write_text(f"import helenus, pytest\n{source}\n")
+    result = subprocess.run(["pytest", "-n", "1"], cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert result.stdout.count("Starting listening for CQL clients") == 1
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs pidfd_open")
+@pytest.mark.parametrize("fork", ["pass", "os.fork()"])
+def test_server_ends_with_a_killed_test(fork: str) -> None:
+    source = f"import helenus, os, sys; db = helenus.start(nodes=3); {fork}; os.write(1, b'%d\\n' % db.port); sys.stdin.read()"
+    with subprocess.Popen([sys.executable, "-c", source], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as test:
+        assert test.stdout
+        socket.create_connection(("127.0.0.1", int(test.stdout.readline()))).close()
+        server = os.pidfd_open(int(subprocess.check_output(["pgrep", "-P", str(test.pid), "-x", "helenus"])))
+        began = time.monotonic()
+        test.kill()
+        assert select.select([server], [], [], 2)[0]
+        print(f"Python: the server ends {(time.monotonic() - began) * 1000:.0f} ms after kill -9")
+        os.close(server)
