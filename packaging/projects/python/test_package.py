@@ -10,6 +10,9 @@ from pathlib import Path
 
 import helenus
 import pytest
+from cassandra import ConsistencyLevel
+from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile
+from cassandra.policies import FallthroughRetryPolicy, WhiteListRoundRobinPolicy
 
 WRITE_TO_ALL = "CONSISTENCY ALL; INSERT INTO shop.items (id, name) VALUES (2, 'saw')"
 
@@ -45,6 +48,21 @@ def test_fault_and_recovery(helenus_db: helenus.Database, fault: str) -> None:
     deadline = time.monotonic() + 60
     while cqlsh(helenus_db, WRITE_TO_ALL).returncode != 0:
         assert time.monotonic() < deadline
+
+
+@pytest.mark.helenus(nodes=3, cql="schema.cql")
+def test_revived_node_is_usable_at_once(helenus_db: helenus.Database) -> None:
+    profile = ExecutionProfile(WhiteListRoundRobinPolicy([helenus_db.host]), FallthroughRetryPolicy(), ConsistencyLevel.ALL)
+    with Cluster([helenus_db.host], port=helenus_db.port, execution_profiles={EXEC_PROFILE_DEFAULT: profile}) as cluster:
+        session = cluster.connect()
+        for _ in range(5):
+            seen, deadline = len(helenus_db.log()), time.monotonic() + 60
+            helenus_db.nodes[2].kill()
+            while "is now DOWN node=1" not in helenus_db.log()[seen:]:
+                assert time.monotonic() < deadline
+                time.sleep(0.05)
+            helenus_db.nodes[2].revive()
+            assert session.execute("SELECT name FROM shop.items WHERE id = 1").one().name == "hammer"
 
 
 def test_failed_start_has_the_nodes_message() -> None:
