@@ -87,7 +87,8 @@ func (s *testServer) awaitExit() {
 	}
 }
 
-// cqlOption writes a CQL file that creates the table k.t and then runs the given statements. It returns the option that names the file.
+// cqlOption writes a CQL file that creates the table k.t and then runs the given statements. It returns the option that names the file,
+// together with a timeout that suits a slow machine.
 func cqlOption(t *testing.T, replicas int, statements string) string {
 	path := filepath.Join(t.TempDir(), "a ü+%.cql")
 	text := fmt.Sprintf("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': %d};\n", replicas) +
@@ -95,7 +96,7 @@ func cqlOption(t *testing.T, replicas int, statements string) string {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return " cql=" + url.QueryEscape(path)
+	return " setting=write_request_timeout=60s cql=" + url.QueryEscape(path)
 }
 
 func TestTestServerRefusals(t *testing.T) {

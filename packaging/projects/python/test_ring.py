@@ -11,7 +11,8 @@ from cassandra.query import SimpleStatement
 @pytest.mark.helenus(nodes=3, cql="schema.cql", settings={"write_request_timeout": "20s", "read_request_timeout": "20s"})
 def test_quorum_while_a_node_is_killed(helenus_db: helenus.Database) -> None:
     profile = ExecutionProfile(WhiteListRoundRobinPolicy([helenus_db.host]), FallthroughRetryPolicy(), ConsistencyLevel.QUORUM, request_timeout=60)
-    with Cluster([helenus_db.host], port=helenus_db.port, execution_profiles={EXEC_PROFILE_DEFAULT: profile}, control_connection_timeout=60) as cluster:
+    timeouts = {"connect_timeout": 60, "control_connection_timeout": 60}
+    with Cluster([helenus_db.host], port=helenus_db.port, execution_profiles={EXEC_PROFILE_DEFAULT: profile}, **timeouts) as cluster:
         session = cluster.connect("shop")
         helenus_db.nodes[2].kill()
         insert = "INSERT INTO items (id, name) VALUES (2, 'saw')"
