@@ -11,9 +11,11 @@ import (
 // The supported protocol versions. A connection uses the highest that both sides know.
 const (
 	minVersion = 1
-	maxVersion = tagVersion
+	maxVersion = costVersion
 	// tagVersion is the first version whose requests may have a tag.
 	tagVersion = 2
+	// costVersion is the first version whose requests may ask for their cost.
+	costVersion = 3
 )
 
 // magic begins a handshake in both directions.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/cost"
 	"github.com/helenusdb/helenus/internal/fair"
 )
 
@@ -27,12 +28,15 @@ const (
 	traced = 0x08
 	// tagged marks a request whose header includes a fair.Tag.
 	tagged = 0x10
+	// costed marks a request that asks for its cost, and a reply whose header includes that cost.
+	costed = 0x20
 )
 
 // header precedes a message's body.
 type header struct {
 	kind   kind
 	answer bool // an answer is wanted
+	costed bool
 	// The fields "verb", "epoch", "budget", "trace" and "tag" are set only in a request.
 	verb Verb
 	// size is the size of the body in bytes.
@@ -43,6 +47,8 @@ type header struct {
 	budget time.Duration // the sender's remaining timeout, in whole microseconds
 	trace  [16]byte
 	tag    fair.Tag
+	// read is the cost, and is set only in a reply.
+	read cost.Counts
 }
 
 // replyHeader and requestHeader are the sizes in bytes of headers without a trace id and a tag. maxHeader includes both.
@@ -51,6 +57,7 @@ const (
 	requestHeader = 27
 	maxHeader     = requestHeader + 16 + tagBytes
 	tagBytes      = 19
+	costBytes     = 4 * int(cost.Kinds)
 )
 
 // append appends the header.
@@ -58,6 +65,7 @@ const (
 //	u32 size, u8 kind, u64 id                                      of every message
 //	u16 verb, u64 epoch, u32 budget, 16 bytes trace if it has one  of a request
 //	u32 role, address, connection and request, u16 shares, u8 deep of a request that has a tag
+//	u32 for each cost.Kind                                         of a reply that has a cost
 func (h *header) append(dst []byte) []byte {
 	k := byte(h.kind)
 	if h.answer {
@@ -69,10 +77,16 @@ func (h *header) append(dst []byte) []byte {
 	if h.tag.Conn != 0 {
 		k |= tagged
 	}
+	if h.costed {
+		k |= costed
+	}
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(h.size))
 	dst = append(dst, k)
 	dst = binary.LittleEndian.AppendUint64(dst, h.id)
 	if h.kind != kindRequest {
+		for i := 0; h.costed && i < len(h.read); i++ {
+			dst = binary.LittleEndian.AppendUint32(dst, h.read[i])
+		}
 		return dst
 	}
 	dst = binary.LittleEndian.AppendUint16(dst, uint16(h.verb))
@@ -99,11 +113,20 @@ func (h *header) parse(b []byte) (n int, err error) {
 	}
 	k := b[4]
 	*h = header{kind: kind(k & kindBits), size: int(binary.LittleEndian.Uint32(b)), id: binary.LittleEndian.Uint64(b[5:])}
-	if h.kind != kindRequest {
+	if h.costed, k = k&costed != 0, k&^costed; h.kind != kindRequest {
 		if k > byte(kindFailure) {
 			return 0, errFrame("unknown kind %#x of message", k)
 		}
-		return replyHeader, nil
+		if !h.costed {
+			return replyHeader, nil
+		}
+		if len(b) < replyHeader+costBytes {
+			return 0, errFrame("a message's header ends early")
+		}
+		for i := range h.read {
+			h.read[i] = binary.LittleEndian.Uint32(b[replyHeader+4*i:])
+		}
+		return replyHeader + costBytes, nil
 	}
 	if k&^(wantsReply|traced|tagged) != 0 {
 		return 0, errFrame("unknown kind %#x of message", k)

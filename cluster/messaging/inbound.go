@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/cost"
 )
 
 // inbound is a connection that a peer opened. Its goroutine reads requests, calls their handlers and writes the immediate answers. Answers
@@ -111,7 +112,8 @@ func (c *inbound) take(m *message) error {
 	}
 	c.count.Processed.add(m.size)
 	c.m.stats.verb(m.verb).received.Add(1)
-	q := &Request{From: c.hello.addr, Epoch: m.epoch, Trace: m.trace, Tag: m.tag, Deadline: c.m.began.Add(time.Duration(deadline)), Body: m.body}
+	q, read := newRequest(m.costed)
+	q.From, q.Epoch, q.Trace, q.Tag, q.Deadline, q.Body = c.hello.addr, m.epoch, m.trace, m.tag, c.m.began.Add(time.Duration(deadline)), m.body
 	if !m.answer {
 		c.tasks.add(m.verb, task{handler: f, request: q})
 		return nil
@@ -120,8 +122,21 @@ func (c *inbound) take(m *message) error {
 	if err != nil {
 		return err
 	}
-	c.tasks.add(m.verb, task{handler: f, request: q, reply: func(body []byte, err error) { c.answer(id, body, err) }})
+	c.tasks.add(m.verb, task{handler: f, request: q, reply: func(body []byte, err error) { c.answer(id, read, body, err) }})
 	return nil
+}
+
+// newRequest returns an empty request. If its cost is wanted, the tally for that comes from the same allocation.
+func newRequest(costed bool) (*Request, *cost.Tally) {
+	if !costed {
+		return new(Request), nil
+	}
+	both := new(struct {
+		Request
+		read cost.Tally
+	})
+	both.Cost = &both.read
+	return &both.Request, &both.read
 }
 
 // refuse answers a request that this node does not serve.
@@ -133,7 +148,7 @@ func (c *inbound) refuse(m *message) {
 	if !c.member {
 		f = &Failure{Reason: cql.ReasonUnknown, Text: "the node is not a member of this cluster"}
 	}
-	c.reply(&served{id: m.id, verb: m.verb, deadline: c.now + int64(m.budget)}, nil, f)
+	c.reply(&served{id: m.id, verb: m.verb, deadline: c.now + int64(m.budget)}, nil, nil, f)
 }
 
 // This method reserves capacity for a request until the request is answered or expires. While the method waits for capacity, the

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/cost"
 	"github.com/helenusdb/helenus/internal/fair"
 )
 
@@ -38,6 +39,8 @@ type Message struct {
 	Epoch uint64
 	// Tag names the client's request for which a read is made. Nodes with protocol version 1 do not get it.
 	Tag fair.Tag
+	// Cost, unless nil, learns what the receiver has read for the request. Nodes with a protocol version below 3 do not report that.
+	Cost cost.Sink
 }
 
 // Request is a Message on the receiving side.
@@ -51,6 +54,8 @@ type Request struct {
 	Body     []byte // the handler may keep it
 	// Note, if set, adds a line to the trace that the request belongs to.
 	Note func(activity string)
+	// Cost counts what the handler reads before it replies. It is nil if the sender has not asked for that.
+	Cost cost.Sink
 }
 
 // Handler answers the requests of one verb, and must not block. It may call the reply function at most once, from any goroutine, even

@@ -14,8 +14,8 @@ type link struct {
 	net.Conn
 	// host is the host id that the other end gave in the handshake.
 	host     [16]byte
-	compress bool // frames may be compressed, in both directions
-	tags     bool // the other end knows the tags of requests
+	compress bool  // frames may be compressed, in both directions
+	version  uint8 // of the protocol; set only where this node has dialled
 	// writing is held during a write, because a stateless request may overtake the lane's goroutine.
 	writing longlock.Mutex
 }
@@ -122,8 +122,10 @@ func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 		}
 		w.sent.add(o.size)
 		if o.kind == kindRequest {
-			if o.budget = time.Duration(o.deadline - now); !c.tags {
-				o.tag = fair.Tag{}
+			if o.budget = time.Duration(o.deadline - now); c.version < costVersion {
+				if o.costed = false; c.version < tagVersion {
+					o.tag = fair.Tag{}
+				}
 			}
 			s := m.stats.verb(o.verb)
 			s.sent.Add(1)

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/cost"
 )
 
 // peer holds the pending calls and the outbound connections to another node.
@@ -40,6 +42,7 @@ type call struct {
 	verb  Verb
 	lane  Lane
 	begun int64
+	cost  cost.Sink
 }
 
 // outbound is the sending side of one of the three connections to a peer (see Lane). It has a goroutine that connects and writes, but only
@@ -70,14 +73,14 @@ func (m *Messenger) newPeer(addr netip.AddrPort) *peer {
 func (p *peer) call(msg *Message, done func(reply []byte, err error)) {
 	now := p.m.clock()
 	o := outgoing{
-		header: header{kind: kindRequest, verb: msg.Verb, size: len(msg.Body), epoch: cmp.Or(msg.Epoch, p.m.epoch()), trace: msg.Trace, tag: msg.Tag, answer: done != nil},
+		header: header{kind: kindRequest, verb: msg.Verb, size: len(msg.Body), epoch: cmp.Or(msg.Epoch, p.m.epoch()), trace: msg.Trace, tag: msg.Tag, answer: done != nil, costed: msg.Cost != nil},
 		body:   msg.Body, to: msg.To, queued: now, deadline: now + int64(msg.Timeout),
 	}
 	if o.to == [16]byte{} && !msg.Verb.trait().open {
 		o.to = p.m.opts.HostAt(p.addr)
 	}
 	p.mu.Lock()
-	err := p.sendLocked(&o, done)
+	err := p.sendLocked(&o, done, msg.Cost)
 	p.mu.Unlock()
 	if err != nil && done != nil {
 		go done(nil, err)
@@ -85,7 +88,7 @@ func (p *peer) call(msg *Message, done func(reply []byte, err error)) {
 }
 
 // sendLocked queues a message. The callback, if set, is called when the message is answered or expires.
-func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error)) error {
+func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error), sink cost.Sink) error {
 	lane := o.verb.lane(o.size)
 	l := &p.lanes[lane]
 	p.used = o.queued
@@ -95,7 +98,7 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error)) error
 	case o.size > p.m.limits.MaxMessage:
 		return ErrTooLarge
 	case done != nil:
-		if o.id = p.calls.add(call{done, o.verb, lane, o.queued}, o.deadline); o.id == 0 {
+		if o.id = p.calls.add(call{done, o.verb, lane, o.queued, sink}, o.deadline); o.id == 0 {
 			return ErrOverload
 		}
 	}
@@ -263,6 +266,9 @@ func (p *peer) answer(m *message, now int64, later *tasks) {
 		return
 	}
 	p.m.stats.verb(c.verb).answer.Add(now - c.begun)
+	for k := cost.Kind(0); m.costed && k < cost.Kinds; k++ {
+		cost.Add(c.cost, k, int64(m.read[k]))
+	}
 	if m.kind == kindFailure {
 		later.add(c.verb, task{reply: c.done, err: parseFailure(m.body)})
 	} else {

@@ -4,10 +4,11 @@ import (
 	"runtime"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/cost"
 )
 
 // answer completes an admitted request with the handler's result. Duplicate and late answers are dropped.
-func (c *inbound) answer(id uint64, body []byte, err error) {
+func (c *inbound) answer(id uint64, read *cost.Tally, body []byte, err error) {
 	// A small answer is queued without releasing c.mu in between. All cores that serve the peer contend for that lock, so it is taken only
 	// once.
 	small, now := err == nil && len(body) <= min(largeMessage, c.m.limits.MaxMessage), c.m.clock()
@@ -17,24 +18,28 @@ func (c *inbound) answer(id uint64, body []byte, err error) {
 		c.room.give(s.cost)
 	}
 	if ok && small {
-		c.sendLocked(new(c.outgoing(&s, body, now)))
+		c.sendLocked(new(c.outgoing(&s, read, body, now)))
 	}
 	c.mu.Unlock()
 	if ok && !small {
-		c.reply(&s, body, err)
+		c.reply(&s, read, body, err)
 	}
 	c.m.turnstile.open()
 }
 
-// This method returns the message that answers a request with the given body.
-func (c *inbound) outgoing(s *served, body []byte, now int64) outgoing {
-	return outgoing{header: header{kind: kindReply, verb: s.verb, id: s.id, size: len(body)}, body: body, to: c.host, queued: now, deadline: s.deadline}
+// This method returns the message that answers a request with the given body. The tally is nil unless the request has asked for its cost.
+func (c *inbound) outgoing(s *served, read *cost.Tally, body []byte, now int64) (o outgoing) {
+	o = outgoing{header: header{kind: kindReply, verb: s.verb, id: s.id, size: len(body)}, body: body, to: c.host, queued: now, deadline: s.deadline}
+	if read != nil {
+		o.costed, o.read = true, read.Counts()
+	}
+	return o
 }
 
 // reply sends an answer. If possible, a large answer goes over this node's own outbound connection for large messages, so that it does not
 // delay small answers.
-func (c *inbound) reply(s *served, body []byte, err error) {
-	o := c.outgoing(s, body, c.m.clock())
+func (c *inbound) reply(s *served, read *cost.Tally, body []byte, err error) {
+	o := c.outgoing(s, read, body, c.m.clock())
 	if err == nil && o.size > c.m.limits.MaxMessage {
 		err = errAnswer
 	}
@@ -69,7 +74,7 @@ func (c *inbound) sendLocked(o *outgoing) {
 func (p *peer) replyLarge(o *outgoing) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.sendLocked(o, nil) == nil
+	return p.sendLocked(o, nil, nil) == nil
 }
 
 // replyBack sends answers over the connections that the peer has opened. It is used when this node cannot connect to the peer.

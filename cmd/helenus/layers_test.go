@@ -15,7 +15,7 @@ const module = "github.com/helenusdb/helenus"
 
 // importedAnywhere lists the helpers that every package may import.
 const importedAnywhere = "cql/tuning internal/backoff internal/dialer internal/immutable internal/invariant internal/longlock " +
-	"internal/fair internal/percore internal/ram internal/sliceutil internal/wake"
+	"internal/cost internal/fair internal/percore internal/ram internal/sliceutil internal/wake"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
 var allowedImports = map[string]string{
@@ -55,15 +55,20 @@ var allowedImports = map[string]string{
 	"cmd/helenus/nodetool":             "cluster/admin cmd/helenus/internal/progressbar cql cql/audit cql/certs cql/guardrail internal/textfile cql/types",
 	"cmd/helenus/internal/progressbar": "",
 
+	"internal/cost":            "",
+	"cql/statements":           "cql/schema cql/types",
+	"cluster/history":          "cql/statements storage/vfs",
+	"cluster/instance/insight": "cluster cluster/admin cluster/history cql/schema cql/statements internal/redact storage/vfs",
+
 	"cluster/localring": "cluster/faultnet cluster/instance cluster/instance/config storage/vfs",
 	"cluster/instance": "cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
 		"cluster/internal/seeds cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
 		"cql/certs cql/guardrail internal/latency cql/schema cql/server internal/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
 		"storage/vfs cluster/instance/keysource cluster/instance/secret internal/redact storage/crypt cluster/feed cluster/instance/sinks " +
-		"storage/archive cluster/instance/lastbackup cluster/instance/outside cluster/instance/rehearsal",
+		"storage/archive cluster/instance/lastbackup cluster/instance/outside cluster/instance/rehearsal cluster/history cluster/instance/insight",
 	"cluster/instance/console": "cluster/admin cluster/metrics cql cql/client cql/client/remote cql/client/script cql/types cql/wire parser/complete " +
-		"planner/session",
+		"planner/session cluster/instance/insight cql/statements",
 	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema internal/textfile storage storage/commitlog " +
 		"cluster/instance/keysource cluster/instance/sinks cluster/instance/outside cluster/instance/protections",
 	"cluster/instance/sinks": "cluster/feed cluster/feed/envelope cluster/instance/secret cql/certs",
@@ -71,7 +76,7 @@ var allowedImports = map[string]string{
 		"cql/types parser planner planner/exec storage/merge storage/request storage/row storage/vfs",
 	"cluster/internal/origin": "cluster/admin cluster/ring cql cql/schema internal/socket cql/token cql/types planner planner/exec storage/request " +
 		"storage/row",
-	"cluster": "cluster/admin cluster/checkup cluster/foreign cluster/hint cluster/internal/autorepair cluster/internal/clock " +
+	"cluster": "cluster/admin cluster/history cql/statements cluster/checkup cluster/foreign cluster/hint cluster/internal/autorepair cluster/internal/clock " +
 		"cluster/internal/coordinator cluster/internal/gossip cluster/internal/loop cluster/internal/mover " +
 		"cluster/internal/refill cluster/internal/replica cluster/internal/sampling cluster/internal/stuck " +
 		"cluster/internal/tableevents cluster/internal/tracing cluster/internal/transaction cluster/messaging cluster/metadata " +
@@ -109,9 +114,9 @@ var allowedImports = map[string]string{
 		"storage/answer storage/merge storage/request storage/row",
 	"cluster/internal/stuck": "cql/schema storage/request internal/redact",
 	"cluster/metrics":        "cluster/admin internal/latency cql/schema storage/table",
-	"cluster/system": "cluster/admin cluster/internal/gossip cluster/stream cql cql/schema cql/token cql/types storage/attached " +
+	"cluster/system": "cluster/admin cql/statements cluster/internal/gossip cluster/stream cql cql/schema cql/token cql/types storage/attached " +
 		"storage/compaction storage/request storage/row",
-	"cluster/admin":           "cql cql/audit cql/schema storage/cdc",
+	"cluster/admin":           "cql cql/audit cql/schema storage/cdc cql/statements",
 	"cluster/stream":          "cql/schema cql/token storage storage/compaction storage/sstable storage/transfer",
 	"cluster/metadata":        "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token storage/commitlog storage/format storage/vfs",
 	"cluster/internal/loop":   "cluster/messaging",
@@ -123,7 +128,7 @@ var allowedImports = map[string]string{
 	"cluster/ring":            "cql cql/schema cql/token",
 
 	"planner/session": "cql/auth cql cql/audit cql/guardrail internal/latency cql/schema cql/server cql/token cql/wire parser parser/ast planner " +
-		"planner/access planner/exec planner/function storage/request internal/redact",
+		"planner/access planner/exec planner/function storage/request internal/redact cql/statements",
 	"planner/access":               "cql cql/auth internal/latency cql/schema cql/token cql/types parser parser/ast planner planner/exec",
 	"planner/exec":                 "cql cql/guardrail internal/latency cql/schema cql/token cql/types planner planner/function storage/request storage/row",
 	"planner":                      "cql cql/auth cql/guardrail cql/schema cql/token cql/types parser/ast planner/function storage/request storage/row",

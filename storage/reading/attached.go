@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/cost"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/request"
@@ -52,7 +53,7 @@ func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.S
 	// This scan replaces a read by index, and such a read has no tombstone limits. So the scan has none either. Otherwise a query could
 	// fail just because no index was chosen.
 	default:
-		it = rd.ReadStore(ctx, r, st)
+		it = rd.counted(rd.ReadStore(ctx, r, st), r, TombstoneLimits{})
 	}
 	return request.Matching(row.LiveFilter(it, r.Table, r.Now), r, r.Filter), nil
 }
@@ -143,7 +144,8 @@ func (a *attachedRead) matching(e index.Entry) (*row.Row, error) {
 	if !ok || r.Skips(e.Token, e.Key) {
 		return nil, nil
 	}
-	sub := &request.Read{Table: r.Table, Keys: [][]byte{e.Key}, Slices: []row.Slice{one}, Now: r.Now, Memory: r.Memory}
+	sub := &request.Read{Table: r.Table, Keys: [][]byte{e.Key}, Slices: []row.Slice{one}, Now: r.Now, Memory: r.Memory, Cost: r.Cost}
+	cost.Add(r.Cost, cost.Rows, 1)
 	a.near = request.Matching(row.LiveFilter(a.reader.ReadStore(a.ctx, sub, a.store), r.Table, r.Now), sub, r.Filter)
 	if a.near.NextPartition() {
 		if x := a.near.NextRow(); x != nil {

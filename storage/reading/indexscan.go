@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/cost"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -131,7 +132,7 @@ func (s *indexScan) open() bool {
 	r := s.read
 	s.closePart()
 	s.keys[0], s.group = s.key, s.group[:0]
-	s.sub = request.Read{Table: r.Table, Keys: s.keys[:], Now: r.Now, Reversed: r.Reversed, Memory: r.Memory, Scratch: &s.memory, BypassCache: r.BypassCache}
+	s.sub = request.Read{Table: r.Table, Keys: s.keys[:], Now: r.Now, Reversed: r.Reversed, Memory: r.Memory, Scratch: &s.memory, BypassCache: r.BypassCache, Cost: r.Cost}
 	if s.from.ofPartition() {
 		s.i++
 		s.sub.Slices = r.Slices
@@ -149,6 +150,7 @@ func (s *indexScan) open() bool {
 		}
 	}
 	r.Notes.Candidates(max(len(s.group), 1))
+	cost.Add(r.Cost, cost.Rows, int64(max(len(s.group), 1)))
 	s.part = s.reader.ReadStore(s.ctx, &s.sub, s.store)
 	if !s.part.NextPartition() {
 		return false

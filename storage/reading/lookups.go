@@ -47,7 +47,7 @@ type finders struct {
 func (rd *Reader) lookups(r *request.Read, st *table.Store, v *table.State) *lookups {
 	s := row.New[lookups](r.Scratch)
 	*s = lookups{reader: rd, read: r, store: st, all: v, state: v, passed: r.After == nil, finders: rd.finders.Get().(*finders)}
-	s.meter.Tab = r.Memory.Tab()
+	s.meter.Tab, s.meter.Cost = r.Memory.Tab(), r.Cost
 	return s
 }
 

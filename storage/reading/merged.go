@@ -97,7 +97,7 @@ func (rd *Reader) ranges(r *request.Read, v *table.State) row.Source {
 	scans := &sstableScans{read: r, tables: v.SSTables, left: v.Spans().From(table.SpanOf(rg)), rows: rows}
 	scans.on = sstable.Range{Start: sstable.KeyBound(rg.Start), End: sstable.KeyBound(rg.End)}
 	meter := &scans.meter
-	meter.Tab = r.Memory.Tab()
+	meter.Tab, meter.Cost = r.Memory.Tab(), r.Cost
 	list := make([]row.Source, 0, 1+len(v.Frozen)+min(len(v.SSTables), usualScans))
 	if !v.Mem.Empty() {
 		list = append(list, v.Mem.SourceIn(rg, rows, meter))

@@ -40,7 +40,7 @@ func (rd *Reader) Split(r *request.Read, st *table.Store) *request.Split {
 		Least: math.MaxUint64 / uint64(pieces), Most: math.MaxUint64 / uint64(min(max(held.Bytes/mostPiece, fewPieces), pieces)),
 		MaxTombstones: rd.opts.Tombstones.Fail, Measured: measured,
 		End: func(t *request.Tally, _ error) {
-			s := scanned{reader: rd, r: r, live: t.Live, tombstones: t.Tombstones}
+			s := scanned{reader: rd, r: r, limits: rd.opts.Tombstones, live: t.Live, tombstones: t.Tombstones}
 			s.end(t.Key)
 			m.allLive, m.allTombstones = t.MeasuredLive, t.MeasuredTombstones
 			m.end()

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/cost"
 	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -33,28 +34,60 @@ type scanned struct {
 	r                *request.Read
 	live, tombstones int64
 	err              error
+	limits           TombstoneLimits
+	// allRows and allTombstones count for the statement's cost. They cover all partitions, and the tombstones that the limits ignore.
+	allRows, allTombstones int64
+	// unread is true while the current partition has yielded nothing. A partition that is passed over counts as one row.
+	unread bool
 }
 
-// scans reports whether the tombstones of a read are counted.
-func (rd *Reader) scans(r *request.Read) bool {
-	if r.ForRepair || r.AllTombstones {
-		return false
+// limitsOf returns the limits on the tombstones of a read, and reports whether the read's rows must be counted one by one. It counts a
+// narrow read at once.
+func (rd *Reader) limitsOf(r *request.Read) (limits TombstoneLimits, counts bool) {
+	if r.Narrow() {
+		cost.Add(r.Cost, cost.Rows, int64(len(r.Keys)))
+		return limits, false
 	}
-	return rd.opts.Tombstones != TombstoneLimits{} && r.Table.Keyspace != "system" && r.Table.Keyspace != "system_schema" && !r.Narrow()
+	if !r.ForRepair && !r.AllTombstones && r.Table.Keyspace != "system" && r.Table.Keyspace != "system_schema" {
+		limits = rd.opts.Tombstones
+	}
+	return limits, limits != TombstoneLimits{} || r.Cost != nil
+}
+
+// partition counts the beginning of a partition for the statement's cost.
+func (s *scanned) partition(deletion row.Deletion) {
+	if s.unread {
+		s.allRows++
+	}
+	if s.unread = deletion.IsLive(); !s.unread {
+		s.allTombstones++
+	}
+}
+
+// report passes the counts for the statement's cost on.
+func (s *scanned) report() {
+	cost.Add(s.r.Cost, cost.Rows, s.allRows)
+	cost.Add(s.r.Cost, cost.Tombstones, s.allTombstones)
+	s.allRows, s.allTombstones = 0, 0
 }
 
 // This method adds x to the count of live rows if x is live, and returns the number of tombstones in x. The caller passes that number to
 // the method scanned.dead.
 func (s *scanned) row(x *row.Row) int64 {
 	live, dead := lifeOf(x, s.r.Now, s.r.Now-int64(s.r.Table.Options.GCGraceSeconds))
-	if live {
+	if s.unread = false; live {
 		s.live++
+		s.allRows++
+		s.allTombstones += dead
+	} else {
+		s.allTombstones += max(dead, 1)
 	}
 	return dead
 }
 
 // This method returns how many tombstones a range tombstone marker counts as.
 func (s *scanned) marker(m *row.Marker) int64 {
+	s.allTombstones++
 	grace := s.r.Now - int64(s.r.Table.Options.GCGraceSeconds)
 	if !m.Opened.IsLive() && m.Opened.Local >= grace || !m.Closed.IsLive() && m.Closed.Local >= grace {
 		return 1
@@ -86,7 +119,7 @@ func lifeOf(x *row.Row, now, grace int64) (live bool, dead int64) {
 // This method adds n to the count of tombstones, and reports whether the read may continue.
 func (s *scanned) dead(n int64, key []byte, clustering [][]byte) bool {
 	s.tombstones += n
-	if limit := s.reader.opts.Tombstones.Fail; limit == 0 || s.tombstones <= limit {
+	if limit := s.limits.Fail; limit == 0 || s.tombstones <= limit {
 		return true
 	}
 	t, p := s.r.Table, s.reader.opts.Partitioner
@@ -114,7 +147,7 @@ func (s *scanned) end(key []byte) {
 		}
 		return
 	}
-	if limit := s.reader.opts.Tombstones.Warn; limit > 0 && s.tombstones > limit {
+	if limit := s.limits.Warn; limit > 0 && s.tombstones > limit {
 		p := s.reader.opts.Partitioner
 		text := fmt.Sprintf("Read %d live rows and %d tombstone cells for query %.512s; token %s (see tombstone_warn_threshold)", s.live, s.tombstones,
 			s.r.CQL(key, p.Format), p.Format(p.Token(key)))
@@ -137,11 +170,16 @@ type boundedRows struct {
 
 // This method wraps an iterator so that the iterator obeys the tombstone limits.
 func (rd *Reader) bounded(it row.Iterator, r *request.Read) row.Iterator {
-	if !rd.scans(r) {
-		return it
+	if limits, counts := rd.limitsOf(r); counts {
+		return rd.counted(it, r, limits)
 	}
+	return it
+}
+
+// counted wraps an iterator so that it counts its rows and tombstones, and obeys the given limits.
+func (rd *Reader) counted(it row.Iterator, r *request.Read, limits TombstoneLimits) row.Iterator {
 	b := row.New[boundedRows](r.Scratch)
-	b.Iterator, b.reader, b.r = it, rd, r
+	b.Iterator, b.reader, b.r, b.limits = it, rd, r, limits
 	if t := r.Tally; t != nil {
 		b.live, b.tombstones = t.Live, t.Tombstones
 	}
@@ -166,6 +204,7 @@ func (b *boundedRows) NextPartition() bool {
 		return false
 	}
 	b.last = row.Live
+	b.partition(b.Iterator.PartitionDeletion())
 	if static := b.Iterator.Static(); static != nil && b.r.WantsStatic() {
 		n := b.row(static)
 		return n == 0 || b.dead(n, b.Iterator.Key(), nil)
@@ -185,10 +224,10 @@ func (b *boundedRows) NextRow() *row.Row {
 	// Count consecutive rows with the same deletion as one tombstone. A range deletion appears that way on each row in its range, and so
 	// does a single write that deletes several rows.
 	same := !x.Deletion.IsLive() && x.Deletion == b.last && len(x.Cells) == 0
-	if b.last = x.Deletion; !same {
-		if n := b.row(x); n > 0 && !b.dead(n, b.Iterator.Key(), x.Clustering) {
-			return nil
-		}
+	if b.last = x.Deletion; same {
+		b.allTombstones++
+	} else if n := b.row(x); n > 0 && !b.dead(n, b.Iterator.Key(), x.Clustering) {
+		return nil
 	}
 	return x
 }
@@ -207,6 +246,7 @@ func (b *boundedRows) Close() {
 		b.end(b.Iterator.Key())
 		b.within = false
 	}
+	b.report()
 	b.Iterator.Close()
 }
 
@@ -222,11 +262,12 @@ type boundedSource struct {
 
 // boundedSource wraps a source so that it observes the tombstone limits.
 func (rd *Reader) boundedSource(src row.Source, r *request.Read) row.Source {
-	if !rd.scans(r) {
+	limits, counts := rd.limitsOf(r)
+	if !counts {
 		return src
 	}
 	b := row.New[boundedSource](r.Scratch)
-	b.Source, b.reader, b.r, b.key = src, rd, r, b.short[:0]
+	b.Source, b.reader, b.r, b.key, b.limits = src, rd, r, b.short[:0], limits
 	return b
 }
 
@@ -244,6 +285,7 @@ func (b *boundedSource) Next() *row.Partition {
 	}
 	b.p, b.rows, b.key = *p, p.Rows, append(b.key[:0], p.Key...)
 	b.p.Rows = (*boundedUnfiltereds)(b)
+	b.partition(p.Deletion)
 	if p.Static != nil && b.r.WantsStatic() && !b.dead(b.row(p.Static), b.key, nil) {
 		return nil
 	}
@@ -253,6 +295,7 @@ func (b *boundedSource) Next() *row.Partition {
 // Close implements row.Source.
 func (b *boundedSource) Close() {
 	b.scanned.end(b.key)
+	b.report()
 	b.Source.Close()
 }
 

@@ -15,12 +15,17 @@ func TestSystemTombstones(t *testing.T) {
 	for keyspace, want := range map[string]bool{"system": false, "system_schema": false, "system_auth": true, "ks": true} {
 		table := &schema.Table{Keyspace: "ks", Clustering: []*schema.Column{{Type: types.TInt}}}
 		table.Keyspace = keyspace
-		if got := rd.scans(&request.Read{Table: table}); got != want {
+		if got := isLimited(rd, &request.Read{Table: table}); got != want {
 			t.Errorf("%s: %v", keyspace, got)
 		}
 	}
 	one := []row.Slice{{Start: row.Bound{Values: [][]byte{{1}}}, End: row.Bound{Values: [][]byte{{1}}}}}
-	if table := (&schema.Table{Keyspace: "ks", Clustering: []*schema.Column{{Type: types.TInt}}}); rd.scans(&request.Read{Table: table, Keys: [][]byte{{1}}, Slices: one}) {
+	if table := (&schema.Table{Keyspace: "ks", Clustering: []*schema.Column{{Type: types.TInt}}}); isLimited(rd, &request.Read{Table: table, Keys: [][]byte{{1}}, Slices: one}) {
 		t.Error("a single row is counted")
 	}
+}
+
+func isLimited(rd *Reader, r *request.Read) bool {
+	limits, _ := rd.limitsOf(r)
+	return limits != TombstoneLimits{}
 }

@@ -3,6 +3,7 @@ package request
 import (
 	"bytes"
 
+	"github.com/helenusdb/helenus/internal/cost"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -57,6 +58,7 @@ type filtered struct {
 	key                []byte
 	static             *row.Row
 	ahead              *row.Row
+	discarded          int64
 }
 
 // Matching wraps an iterator over live data, and returns only the partitions and rows that match all the given filters.
@@ -96,6 +98,7 @@ func (f *filtered) NextPartition() bool {
 func (f *filtered) match(terms []Filter, r *row.Row) bool {
 	for i := range terms {
 		if !terms[i].Match(f.read.Table, f.key, f.static, r) {
+			f.discarded++
 			return false
 		}
 	}
@@ -118,4 +121,11 @@ func (f *filtered) next() *row.Row {
 		}
 	}
 	return nil
+}
+
+// Close implements row.Iterator.
+func (f *filtered) Close() {
+	cost.Add(f.read.Cost, cost.Discarded, f.discarded)
+	f.discarded = 0
+	f.Iterator.Close()
 }

@@ -139,7 +139,7 @@ func (r *Read) HasParts() bool { return r.Within != nil || r.MaxBytes > 0 }
 func (r *Read) Clone() (*Read, error) {
 	out, err := DecodeRead(AppendRead(make([]byte, 0, 128), r), func(schema.UUID) *schema.Table { return r.Table })
 	if err == nil {
-		out.Notes, out.Memory, out.Task = r.Notes, r.Memory, r.Task
+		out.Notes, out.Memory, out.Task, out.Cost = r.Notes, r.Memory, r.Task, r.Cost
 	}
 	return out, err
 }

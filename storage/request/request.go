@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/cost"
 	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -117,6 +118,8 @@ type Read struct {
 	Memory ram.Account
 	// Task, unless nil, paces the read, and tells its replicas for whom they work. AppendRead does not encode this field.
 	Task *fair.Task
+	// Cost, unless nil, learns what the replicas have read. AppendRead does not encode this field.
+	Cost cost.Sink
 	// Tally is set if the read is one piece of a scan that is split for several cores. The read adds its rows and tombstones to the counts
 	// in Tally, and leaves the warning about tombstones to Split.End.
 	Tally *Tally

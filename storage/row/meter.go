@@ -1,6 +1,9 @@
 package row
 
-import "github.com/helenusdb/helenus/internal/ram"
+import (
+	"github.com/helenusdb/helenus/internal/cost"
+	"github.com/helenusdb/helenus/internal/ram"
+)
 
 // Meter charges a read's memory account for the rows that the read has decoded. Each source, such as an SSTable, holds one row at a time,
 // so the source is charged only for its largest row. If a charge is refused, the source ends and the account remembers the error. A nil
@@ -12,6 +15,15 @@ type Meter struct {
 	// Memtables is the number of bytes charged for all memtables of the read together. The amount is kept here and not in their sources,
 	// because a lookup creates a new memtable source for each key.
 	Memtables int
+	// Cost, unless nil, learns what the sources read from the disk.
+	Cost cost.Sink
+}
+
+// CountDiskRead counts a page that was not in the cache.
+func (m *Meter) CountDiskRead() {
+	if m != nil {
+		cost.Add(m.Cost, cost.DiskReads, 1)
+	}
 }
 
 // SmallRow is the size in bytes up to which a row is not metered.

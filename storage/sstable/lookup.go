@@ -35,6 +35,7 @@ type Finder struct {
 func (f *Finder) Meter(m *row.Meter) {
 	if f.d.meter != m {
 		f.d.meter, f.d.paidBytes, f.d.paidCells = m, 0, 0
+		f.w.meter, f.iw.meter = m, m
 	}
 }
 
@@ -204,10 +205,13 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 	sliced := reversed || slices != nil && (len(slices) != 1 || len(slices[0].Start.Values)+len(slices[0].End.Values) > 0)
 	if !known {
 		var err error
-		if e, known, err = f.locate(v, sliced); err != nil || !known {
+		if e, known, err = f.locate(v, sliced || r.hasLargePartition()); err != nil || !known {
 			f.excluded = err == nil && r.searchedInVain()
 			return nil, err
 		}
+	}
+	if e.Index != notIndexed && r.hasLargePartition() {
+		f.noteIfLarge(v, e)
 	}
 	if !sliced {
 		return &f.p, nil

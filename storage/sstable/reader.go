@@ -57,6 +57,8 @@ type Reader struct {
 	// statsSum is the CRC-32C of Statistics.db, and statsSize its size.
 	statsSum  uint32
 	statsSize int32
+	// largestMiB caches the result of largestPartition.
+	largestMiB atomic.Int32
 	// filterSize is the size of Filter.db, or 0 without that file.
 	filterSize int64
 	// rebuilding is held while damaged metadata is recomputed from a whole file. It also guards r.unvouched.

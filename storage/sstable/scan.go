@@ -61,9 +61,9 @@ func (v *Projection) Scan(rg Range) row.Source {
 func Metered(src row.Source, m *row.Meter) row.Source {
 	switch s := src.(type) {
 	case *scan:
-		s.d.meter = m
+		s.d.meter, s.w.meter = m, m
 	case *partsScan:
-		s.d.meter = m
+		s.d.meter, s.w.meter, s.index.meter, s.within.meter = m, m, m, m
 	}
 	return src
 }

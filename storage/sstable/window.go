@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/internal/prefetch"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -94,6 +95,7 @@ func (w *window) page(i int64) (b []byte, mine bool, err error) {
 		w.before, w.latest = w.latest, heldPage{b, i}
 		return b, false, nil
 	}
+	w.meter.CountDiskRead()
 	if w.chunks.sparing = w.sparing; !w.sparing && p.cache.Wants(p.id, i, p.step) {
 		if b, err = w.load(nil, i); err == nil {
 			p.cache.PutPage(p.id, i, b)
@@ -163,6 +165,8 @@ type window struct {
 	chunks numberBlock
 	c      cursor // the cursor returned by at
 	start  int    // where the cursor began in its bytes
+	// meter may be nil.
+	meter *row.Meter
 }
 
 // scanAhead is the read-ahead for scans of whole SSTables, in bytes.
@@ -272,6 +276,7 @@ func (w *window) move(pos, end int64) ([]byte, error) {
 
 // more appends the next part of the file.
 func (w *window) more(end int64) error {
+	w.meter.CountDiskRead()
 	at := w.base + int64(len(w.buf))
 	if df := w.p.data; df != nil {
 		if w.raw.f == nil {

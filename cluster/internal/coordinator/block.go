@@ -179,7 +179,7 @@ func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *r
 		return
 	}
 	body := request.AppendRead(append(make([]byte, 0, 64), kind), rd)
-	m := messaging.Message{Verb: messaging.Read, Body: body, Timeout: c.timeouts.Load().Read, Epoch: epoch, Tag: rd.Task.Tag()}
+	m := messaging.Message{Verb: messaging.Read, Body: body, Timeout: c.timeouts.Load().Read, Epoch: epoch, Tag: rd.Task.Tag(), Cost: rd.Cost}
 	if rd.Keys == nil {
 		m.Verb, m.Timeout = messaging.ReadRange, c.timeouts.Load().Range
 	}

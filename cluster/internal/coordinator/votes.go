@@ -71,7 +71,11 @@ func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 }
 
 func (r *round) message(v messaging.Verb, q *paxos.Request) messaging.Message {
-	return messaging.Message{Verb: v, Body: q.Append(nil), Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}
+	m := messaging.Message{Verb: v, Body: q.Append(nil), Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}
+	if v == messaging.PaxosRead {
+		m.Cost = r.rd.Cost
+	}
+	return m
 }
 
 // votesInline reports whether a node votes on the caller's goroutine. A vote that is synced does not, because that goroutine may be the one

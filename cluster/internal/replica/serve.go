@@ -104,6 +104,7 @@ func (r *Replica) Serve(p Peers) {
 		case rd.Table == nil:
 			return nil, errUnknownTable
 		}
+		rd.Cost = q.Cost
 		ctx, cancel := contextOf(q, rd)
 		defer cancel()
 		return coordinator.Reply(ctx, r.noting(q), nil, rd, body[0])

@@ -356,6 +356,11 @@ func (x *run) send(n *ring.Node, verb messaging.Verb, s *step, done func(*reply,
 		x.c.Network().Call(n.Internode, m, nil)
 		return
 	}
+	for _, p := range s.parts {
+		if len(p.reads) > 0 {
+			m.Cost = p.reads[0].Cost
+		}
+	}
 	x.c.Network().Call(n.Internode, m, func(b []byte, err error) {
 		if err != nil {
 			ended(nil, err)

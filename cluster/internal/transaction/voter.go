@@ -60,6 +60,11 @@ func (v *Voter) Serve(verb messaging.Verb, q *messaging.Request, answer func([]b
 		answer(nil, err)
 		return
 	}
+	for _, p := range s.parts {
+		for _, rd := range p.reads {
+			rd.Cost = q.Cost
+		}
+	}
 	v.take(verb, s, q.Epoch, q.Deadline, func(r *reply, err error) {
 		if err != nil {
 			answer(nil, err)
