@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/statements"
 )
 
 // Facts supplies system tables with data from higher layers of the server. A nil function yields no rows.
@@ -21,6 +22,8 @@ type Facts struct {
 	Queries  func() []system.Query
 	Log      func() []system.LogLine
 	Access   func() system.Access
+	// Statements returns the totals of the statistics by statement.
+	Statements func() []statements.Row
 	// Errors returns the number of errors logged.
 	Errors func() int64
 	// Requests returns the numbers of active and completed client requests.
@@ -92,6 +95,8 @@ func (s systemSource) Metrics() system.Metrics     { return supplied(s.rep.facts
 func (s systemSource) Prepared() []system.Prepared { return supplied(s.rep.facts.Load().Prepared) }
 func (s systemSource) Queries() []system.Query     { return supplied(s.rep.facts.Load().Queries) }
 func (s systemSource) ThreadPools() []admin.Pool   { return s.rep.PoolStats().Pools }
+
+func (s systemSource) Statements() []statements.Row { return supplied(s.rep.facts.Load().Statements) }
 
 // This function calls f, which is one of the function fields of Facts, and returns the result. If f is nil, it returns the zero value.
 func supplied[T any](f func() T) (none T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/cost"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -211,6 +212,9 @@ func (s *scope) tableOf(n ast.Name) (*schema.Table, error) {
 			return t, nil
 		}
 	}
+	if t := schema.StatementsTable; t.Keyspace == ks && t.Name == n.Name {
+		return t, nil
+	}
 	t := k.Tables.At(n.Name)
 	if t == nil {
 		return nil, cql.Invalidf("table %s does not exist", n.Name)
@@ -282,6 +286,8 @@ type Env struct {
 	Guard *guardrail.Guard
 	// Memory is charged for computed values. nil means no limit.
 	Memory *ram.Tab
+	// Cost, unless nil, learns what the replicas read for the statement.
+	Cost cost.Sink
 }
 
 // Term is a value that does not depend on a row: a literal, a bind marker, or a call with such arguments. Eval returns the encoded value

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/statements"
 
 	"github.com/helenusdb/helenus/cql/types"
 )
@@ -15,6 +16,7 @@ type Activity interface {
 	Snapshots() []admin.Snapshot
 	AttachedIndexes() []AttachedIndex
 	Queries() []Query
+	Statements() []statements.Row
 	Log() []LogLine
 	Access() Access
 }

@@ -61,6 +61,9 @@ func (t *Tables) Rows(ctx context.Context, table *schema.Table) ([]Row, error) {
 	if kind := slices.Index(schema.NoteTables[:], table); kind >= 0 {
 		return asRows(schema.NoteRows(t.source.Schema(), schema.NoteKind(kind))), nil
 	}
+	if table == schema.StatementsTable {
+		return statementRows(ctx, t.source)
+	}
 	if make := makers[table.Keyspace+"."+table.Name]; make != nil {
 		var rows []Row
 		var err error

@@ -6,6 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/stream"
+	"github.com/helenusdb/helenus/cql/statements"
 	"github.com/helenusdb/helenus/storage/compaction"
 
 	"bytes"
@@ -393,3 +394,5 @@ func BenchmarkReadLocal(b *testing.B) {
 		}
 	}
 }
+
+func (node) Statements() []statements.Row { return nil }

@@ -182,6 +182,8 @@ func readable(r auth.Resource) bool {
 	switch r.Keyspace() {
 	case "system_schema", "system_virtual_schema", "system_traces":
 		return true
+	case schema.StatementsTable.Keyspace: // that table shows each role only its own rows
+		return r.Table() == schema.StatementsTable.Name
 	case "system":
 		return slices.Contains([]string{"local", "peers", "peers_v2", "size_estimates"}, r.Table())
 	}

@@ -40,6 +40,7 @@ func (m *Modifier) Batch(
 		}
 		it.Env.Now, it.Env.DeletedAt, it.Env.NowMillis, it.Env.Version = env.Now, env.DeletedAt, env.NowMillis, env.Version
 		it.Env.Partitioner, it.Env.Functions, it.Env.Guard, it.Env.Memory = env.Partitioner, env.Functions, env.Guard, env.Memory
+		it.Env.Cost = env.Cost
 		it.Env.Calls, it.Env.Overdue = env.Calls, env.Overdue
 		list[i] = batchStatement{p, it.Env}
 	}

@@ -28,6 +28,9 @@ func (m *Modifier) conditional(
 
 // runCAS executes a conditional change and passes its result rows to sink.
 func (m *Modifier) runCAS(ctx context.Context, c *casRequest, o *Options, sink Sink) (Result, error) {
+	if o.Sampler != nil {
+		o.Sampler.SampleKey(c.key)
+	}
 	switch {
 	case c.table.Transactional() && o.Serial.IsSerial():
 		return m.conditionalTransaction(ctx, c, o, sink)
@@ -252,7 +255,7 @@ func (c *casRequest) condition(clustering [][]byte, static bool) (r *rowConditio
 // outcome also depends on whether the partition has any row. The request then asks for the first row, or for all rows if operations need
 // stored values.
 func (c *casRequest) Read() *request.Read {
-	rd := &request.Read{Table: c.table, Keys: [][]byte{c.key}, Now: c.env.Now, Memory: c.env.Memory.Account()}
+	rd := &request.Read{Table: c.table, Keys: [][]byte{c.key}, Now: c.env.Now, Cost: c.env.Cost, Memory: c.env.Memory.Account()}
 	if len(c.table.Clustering) == 0 {
 		return rd
 	}

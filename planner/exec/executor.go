@@ -43,7 +43,12 @@ type Options struct {
 	// Mirror sends the write to the old cluster of a live migration too. It is set only if the write goes to tables that are being
 	// migrated.
 	Mirror Mirror
+	// Sampler is nil unless the request is sampled to find hot partitions.
+	Sampler KeySampler
 }
+
+// KeySampler learns the partition key of a statement that reads or writes one partition. The key is valid only during the call.
+type KeySampler interface{ SampleKey(key []byte) }
 
 // Sink receives the rows of a result while they are computed.
 type Sink interface {

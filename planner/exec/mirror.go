@@ -233,6 +233,9 @@ func (st *writeState) mirrorTo(m Mirror) {
 
 // write applies the mutations ms. During a live migration it also sends the statements that st has recorded to the origin.
 func (m *Modifier) write(ctx context.Context, st *writeState, ms []request.Mutation, kind cql.WriteType, o *Options) error {
+	if o.Sampler != nil && len(ms) == 1 {
+		o.Sampler.SampleKey(ms[0].Key)
+	}
 	level := o.Consistency
 	if o.Mirror == nil {
 		return m.w.Write(ctx, ms, kind, level)

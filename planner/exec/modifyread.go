@@ -57,7 +57,7 @@ func (st *writeState) readBefore(p *planner.ModificationPlan, keys [][]byte, t *
 
 // readFor returns a read request for the columns that a statement's operations need. The caller must fill in the partition keys.
 func readFor(p *planner.ModificationPlan, t *target, env *planner.Env) *request.Read {
-	rd := &request.Read{Table: p.Table, Now: env.Now, Slices: rowSlices(p.Table, t.clusterings), Memory: env.Memory.Account()}
+	rd := &request.Read{Table: p.Table, Now: env.Now, Cost: env.Cost, Slices: rowSlices(p.Table, t.clusterings), Memory: env.Memory.Account()}
 	for _, list := range [][]planner.Operation{p.Static, p.Regular} {
 		for i := range list {
 			if o := &list[i]; o.NeedsRead() {

@@ -277,7 +277,7 @@ func (s *selecting) prepareRead() (some bool, err error) {
 	p, w := s.plan, s.plan.Where
 	rd := &s.read
 	*rd = request.Read{Table: s.table, Columns: p.Columns, Reversed: p.Reversed, Now: s.env.Now, Distinct: p.Distinct, Scratch: &s.iterators,
-		Memory: s.env.Memory.Account(), Task: s.opts.Task, BypassCache: p.BypassCache, FixedNow: s.opts.FixedNow}
+		Memory: s.env.Memory.Account(), Task: s.opts.Task, Cost: s.env.Cost, BypassCache: p.BypassCache, FixedNow: s.opts.FixedNow}
 	if s.filters, err = w.AppendFilters(s.filters[:0], s.env); err != nil {
 		return false, err
 	}
@@ -289,7 +289,9 @@ func (s *selecting) prepareRead() (some bool, err error) {
 		if err := s.env.Guard.Limit(guardrail.KeysInSelect, int64(len(s.keys)), s.table.Name); err != nil {
 			return false, err
 		}
-		rd.Keys = s.keys
+		if rd.Keys = s.keys; s.opts.Sampler != nil && len(s.keys) == 1 && s.opts.PagingState == nil {
+			s.opts.Sampler.SampleKey(s.keys[0])
+		}
 	}
 	var all bool
 	if s.slices, all, err = w.AppendSlices(s.slices[:0], s.env); err != nil {

@@ -24,6 +24,7 @@ func (k *call) serveBatch() {
 		return
 	}
 	k.options(p)
+	k.countBatch()
 	k.h.o.Scheduler.NoteShort(k.r.Arrived)
 	k.h.counters.regular.Add(1)
 	k.out.st, k.out.skip = conditionalBatch, false

@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"strconv"
 	"time"
 
@@ -55,6 +56,10 @@ type call struct {
 	// This flag is true once the request has left the connection's goroutine; see call.move.
 	moved bool
 
+	counting counting
+	// dice is the state of the random numbers that choose the sampled calls.
+	dice uint32
+
 	// These fields are for the logs. st is the statement, once it is known. The field "parts" holds the statements of a BATCH, and the
 	// field "space" is the keyspace in use.
 	st    *statement
@@ -63,14 +68,14 @@ type call struct {
 }
 
 func newCall(h *Handler) *call {
-	k := &call{h: h, brief: brief{Context: context.Background()}}
+	k := &call{h: h, dice: rand.Uint32(), brief: brief{Context: context.Background()}}
 	k.env = h.node
 	k.env.Memory, k.env.Overdue = &k.tab, k.overdue
 	return k
 }
 
 func (k *call) begin(c *conn, r *server.Request) {
-	k.c, k.r, k.trace, k.moved = c, r, nil, false
+	k.c, k.r, k.trace, k.moved, k.counting.entry = c, r, nil, false, nil
 	k.discreet, k.deadline, k.env.Unmask = false, time.Time{}, false
 	k.beginGuard()
 	k.traced = r.Tracing() || k.h.sampled()
@@ -92,6 +97,7 @@ func (k *call) finish(err error) {
 		if l := k.h.recording.Load().Audit; l != nil {
 			k.auditFailure(l, err)
 		}
+		k.countFailure(err)
 		k.r.Error(err)
 	}
 	k.endTrace()
@@ -119,7 +125,7 @@ func (k *call) drop() {
 	clear(k.parts)
 	k.queried, k.st, k.running, k.parts = "", nil, nil, k.parts[:0]
 	k.env.Values, k.env.Literals, k.opts.PagingState, k.opts.Cores, k.env.Calls = nil, nil, nil, nil, nil
-	k.env.Unmasked, k.env.Referenced = nil, nil
+	k.env.Unmasked, k.env.Referenced, k.env.Cost = nil, nil, nil
 	k.out = sink{}
 	if cap(k.key) > maxKept || cap(k.lits)+cap(k.values)+2*cap(k.batch.Items) > maxKept/boundBytes {
 		k.key, k.lits, k.texts, k.values, k.parts, k.batch = nil, nil, nil, nil, nil, wire.Batch{}
@@ -138,6 +144,11 @@ func (k *call) endTrace() {
 
 // run executes the statement st. A statement that may block runs in another goroutine, and any other statement runs directly.
 func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
+	e := st.entry.Load()
+	if !e.Serves(k.c.role) {
+		e = k.findEntry(st)
+	}
+	k.countAs(e, prepared)
 	if st.plan.Timeout != nil {
 		timeout, err := st.plan.TimeoutOf(&k.env)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
@@ -103,6 +104,9 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 	}
 	switch body := st.plan.Body.(type) {
 	case *planner.SelectPlan:
+		if st.plan.Table == schema.StatementsTable {
+			ctx = k.withViewer(ctx)
+		}
 		res, err := exec.Select(ctx, k.h.readerOf(st.plan), st.plan, &k.env, &k.opts, &k.out)
 		tooLong := errors.Is(err, errTooLong)
 		st.large.put(k.c, tooLong || k.out.rows.Count() > smallRows || !k.out.small && (k.out.rows.Size() > smallBytes || !k.opts.Task.Light()))
@@ -137,7 +141,7 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 		k.void()
 		return nil
 	case *planner.AccessPlan:
-		return k.result(k.h.o.Access.Run(ctx, k.c.c.User(), body, &k.out))
+		return k.runAccess(ctx, body)
 	case *planner.DescribePlan:
 		return k.result(k.describe(body))
 	case *planner.FeedPlan:

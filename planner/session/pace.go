@@ -75,7 +75,7 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) (e
 
 // answerLarge executes a statement that may take much time or memory. The request has left its connection's goroutine.
 func (k *call) answerLarge(st *statement, prepared bool, p *wire.QueryParams) error {
-	if !st.onlyReads() {
+	if k.counting.timed = !st.seeks(); !st.onlyReads() {
 		k.h.o.Scheduler.NoteShort(k.r.Arrived)
 		if k.h.waits(st) && st.serial() {
 			defer k.enterRounds()()

@@ -55,6 +55,9 @@ func (k *call) reply(body []byte) {
 	if r.Queries != nil && k.r.Opcode != wire.OpPrepare {
 		k.logQuery(r.Queries)
 	}
+	if k.counting.entry != nil {
+		k.count(false)
+	}
 	k.r.Reply(wire.OpResult, body)
 }
 

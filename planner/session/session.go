@@ -22,6 +22,7 @@ import (
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/cql/statements"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/fair"
@@ -80,6 +81,8 @@ type Options struct {
 	// SlowQuery is the threshold for logging a slow SELECT to Options.Log. The value 0 turns this logging off.
 	SlowQuery time.Duration
 	Log       *slog.Logger
+	// RoleDropped, unless nil, is called after DROP ROLE.
+	RoleDropped func(ctx context.Context, name string)
 }
 
 // TraceStart describes the request to be traced. Client is an address without a port.
@@ -114,6 +117,8 @@ type Handler struct {
 	manyCores bool
 	counters  counters
 	slow      slowLog
+
+	statistics *statements.Table
 }
 
 const defaultCacheBytes = 10 << 20
@@ -135,6 +140,7 @@ func New(o Options) *Handler {
 		prepared: newCache[[16]byte](o.PreparedBytes), plans: newCache[string](o.PlanBytes), manyCores: runtime.GOMAXPROCS(0) > 1,
 		node: planner.Env{Partitioner: o.Partitioner, Functions: exec.FunctionEnv(o.Backend)},
 	}
+	h.statistics = statements.NewTable()
 	h.peers, _ = o.Backend.(exec.PagingPeers)
 	h.slow.lines = rate.NewLimiter(slowPerSecond, slowBurst)
 	h.SetRecording(Recording{})
@@ -146,7 +152,7 @@ func (h *Handler) NewConn(c *server.Conn) server.ConnHandler {
 	// A request gets its shares when it arrives, so they must be known before the first one. That request reports any error.
 	level, _ := h.o.Access.Admit(c.Context(), c.User(), netip.Addr{})
 	c.Meter().SetShares(level.Shares)
-	return &conn{h: h, c: c, user: c.User(), bit: 1 << (c.Meter().Party().Conn % 64)}
+	return &conn{h: h, c: c, user: c.User(), role: statements.Hash([]byte(c.User())), bit: 1 << (c.Meter().Party().Conn % 64)}
 }
 
 // SchemaChanged removes the prepared statements that a schema change has invalidated. Source:
@@ -210,6 +216,8 @@ type conn struct {
 	h    *Handler
 	c    *server.Conn
 	user string // "" without a login
+	// role stands for the user in the statistics.
+	role statements.ID
 	// bit stands for the connection in a connSet.
 	bit uint64
 	// audited caches the client's part of audit records.

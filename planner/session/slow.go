@@ -40,7 +40,7 @@ const (
 func (k *call) logIfSlow(p *planner.SelectPlan, err error) {
 	h := k.h
 	took := time.Since(k.r.Arrived)
-	if took < h.o.SlowQuery {
+	if k.counting.took = took; took < h.o.SlowQuery {
 		return
 	}
 	if !h.slow.lines.Allow() {

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/audit"
+	"github.com/helenusdb/helenus/cql/statements"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -38,6 +39,9 @@ type statement struct {
 	// event describes the statement for the audit log. audited caches the encoded form of that event.
 	event   audit.Event
 	audited atomic.Pointer[audit.Part]
+	// outline caches the result of call.outlineID, and "entry" that of call.findEntry.
+	outline atomic.Uint64
+	entry   atomic.Pointer[statements.Entry]
 }
 
 // newStatement creates the statement of a plan.
