@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
+	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -39,7 +40,12 @@ type Inspected struct {
 	Spelling func(name, value string) string
 	// FirstPassword reports whether the role cassandra can log in with the password cassandra.
 	FirstPassword func() (bool, error)
+	// Answer answers the questions of AskAll.
+	Answer func(ctx context.Context, question string) (any, error)
 }
+
+// ErrUnknownQuestion answers a question that only a later version knows. All versions begin their refusal with this text.
+var ErrUnknownQuestion = errors.New("unknown question")
 
 // These are the questions that a messaging.Inspect request can have as its body. The answer is JSON.
 const (
@@ -84,7 +90,11 @@ func (in *Inspector) answer(ctx context.Context, question string) ([]byte, error
 		}
 		return json.Marshal(facts)
 	}
-	return nil, fmt.Errorf("unknown question %q", question)
+	answer, err := in.above.Answer(ctx, question)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(answer)
 }
 
 // The type "told" holds one member's answer to a question of the Inspector, or the reason why the member has not answered.
@@ -109,7 +119,7 @@ func askAll[T any](ctx context.Context, in *Inspector, question string, patience
 		asking.Go(func() {
 			answer := new(T)
 			switch body, err := in.ask(ctx, x, question, patience); {
-			case messaging.IsUnserved(err):
+			case messaging.IsUnserved(err), err != nil && strings.Contains(err.Error(), ErrUnknownQuestion.Error()):
 				t.silence = admin.EarlierVersion
 			case err != nil || json.Unmarshal(body, answer) != nil:
 				t.silence = admin.NoAnswer

@@ -25,7 +25,10 @@ type Profiled struct {
 	CPU []byte `json:"cpu"`
 }
 
-func profile(ctx context.Context, _ any, a Profile) (Profiled, error) {
+func profile(ctx context.Context, _ any, a Profile) (Profiled, error) { return TakeProfile(ctx, a) }
+
+// TakeProfile takes a CPU profile of the process.
+func TakeProfile(ctx context.Context, a Profile) (Profiled, error) {
 	if a.Seconds < 1 || a.Seconds > maxProfile {
 		return Profiled{}, Argument("seconds must be between 1 and %d", maxProfile)
 	}

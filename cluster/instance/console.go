@@ -20,7 +20,7 @@ func newConsole(cfg *config.Config, node *cluster.Node, t *nativeTransport) *con
 		port.onlyCertificates = cfg.ClientEncryption.RequireClientAuth == "true"
 	}
 	o := console.Options{
-		Node: node.Reporter, Inspector: node.Inspector, Repairs: node.Repairs.Repairs, Sample: node.Sampling.Sample,
+		Node: node.Reporter, Inspector: node.Inspector, Repairs: node.Repairs.Repairs, Sample: node.Sampling.Sample, Insight: &t.insight,
 		Memory: t.memory, Connect: t.connect, SlowReads: t.sessions.SlowReads, Migration: t.migration.Progress, Feeds: node.Feeds.Glance,
 	}
 	o.Reach = func(v admin.Visitor) error {

@@ -220,3 +220,27 @@ func TestConsoleOff(t *testing.T) {
 		contains(t, b.login(""), "404")
 	})
 }
+
+func TestConsoleShowsOwnStatements(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 1, withLogins)
+		s.Run(s.Login("cassandra"), "CREATE ROLE ann WITH LOGIN = true AND PASSWORD = 'ann'",
+			"CREATE KEYSPACE hush WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
+		for _, role := range []string{"", "ann", "cassandra"} {
+			b := s.openTab(nil)
+			if role != "" {
+				b.login(role)
+				b.query(localKey)
+			}
+			hour := arguments{"from": -3600_000}
+			past := b.call("past", hour)
+			for _, listed := range []string{b.call("statements", hour), b.call("statements", arguments{})} {
+				for text, want := range map[string]bool{"Started": true, localKey: role != "", "CREATE ROLE": role == "cassandra", "hush": role == "cassandra"} {
+					if strings.Contains(past+listed, text) != want {
+						t.Errorf("whether the role %q sees %q is not %v", role, text, want)
+					}
+				}
+			}
+		}
+	})
+}

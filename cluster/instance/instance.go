@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/feed"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/console"
+	"github.com/helenusdb/helenus/cluster/instance/insight"
 	"github.com/helenusdb/helenus/cluster/instance/sinks"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration"
@@ -136,6 +137,7 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 		t.levels = h.levels
 	}
 	log = t.recent.tap(slog.New(redact.Hide(log.Handler(), func() bool { return t.disk.Load().Keys().KeyName() != "" })))
+	log = t.insight.Tap(log)
 	t.log = log
 	if t.open == nil {
 		// The port is bound before the node is opened, for two reasons. First, a port that is in use then makes the start fail early,
@@ -265,16 +267,21 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		r.log.Warn("The node cannot record which security settings are on", slog.Any("reason", err))
 	}
 	recovery := newRecovery(life, cfg, f, r.Node, o)
-	r.monitor.recovery = recovery
+	r.monitor.recovery, recovery.noteEvent = recovery, r.native.insight.Note
 	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o), migrationControl{r.native.migration},
 		recovery, newEncryptionControl(life, &r.tasks, recovery))
 	inspector := newInspection(cfg, f, b, r.Node, o.Peers != nil, r.native, recovery)
+	// The history gets the file system without the node's own wrappers, so that its failures never trigger disk_failure_policy.
+	r.native.insight.Open(insight.Options{
+		Node: r.Node, Statements: r.native.sessions.Statements(), History: cfg.History, FS: o.FS, Dir: o.Dir, Version: f.Version, Log: r.log,
+	})
 	r.monitor.watch(r.Node)
 	if cfg.AuthReplicas > 0 {
 		r.tasks.Go(func() { followRing(life, r.Node, cfg.AuthReplicas, r.log) })
 	}
 	if !f.NoAdmin {
 		endpoint := admin.Options{Extra: append(r.native.controls.verbs(), inspector.verbs()...), Monitor: &r.monitor, Log: r.log}
+		endpoint.Extra = append(endpoint.Extra, r.native.insight.Verbs()...)
 		if l, ok := r.native.options.Auth.(*logins); ok && !cfg.AdminForAllUsers {
 			endpoint.Login = l.superuser
 		}
@@ -336,6 +343,7 @@ func (r *Instance) Close() error {
 	if r.console != nil {
 		r.console.Close()
 	}
+	r.native.insight.Close(true)
 	defer r.native.close()
 	if r.Node == nil {
 		return nil
@@ -358,5 +366,6 @@ func flushAll(node *cluster.Node, log *slog.Logger) {
 // Kill stops the node as if its process were killed, without notifying anybody. The caller must already have cut the node's network
 // connections.
 func (r *Instance) Kill() error {
+	r.native.insight.Close(false)
 	return errors.Join(r.native.kill(), r.Close())
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cluster/faultnet"
+	"github.com/helenusdb/helenus/cluster/instance/insight"
 	"github.com/helenusdb/helenus/cluster/migration"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -23,6 +24,8 @@ import (
 
 // nativeTransport is a CQL server that can be turned on and off.
 type nativeTransport struct {
+	insight insight.Service
+
 	// disk encrypts the node's files. It is nil until the keys are loaded, and for a node in memory.
 	disk atomic.Pointer[crypt.FS]
 	// This pool accounts for the memory of client requests.

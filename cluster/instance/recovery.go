@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/checkup"
+	"github.com/helenusdb/helenus/cluster/history"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/lastbackup"
 	"github.com/helenusdb/helenus/cluster/instance/rehearsal"
@@ -23,6 +24,8 @@ import (
 
 // recovery tells whether a running node could be brought back: whether it would start now, and how old its last backup is.
 type recovery struct {
+	noteEvent func(history.Event)
+
 	node     *cluster.Node
 	running  *config.Config
 	options  Options
@@ -164,5 +167,8 @@ func (r *recovery) addMetrics(m *metrics.Node) {
 func (*recovery) settings() map[string]string { return nil }
 
 func (r *recovery) verbs() []admin.Handler {
-	return []admin.Handler{admin.Do(admin.NoteBackupVerb, func(_ context.Context, n admin.BackupNote) error { return r.backups.Note(n) })}
+	return []admin.Handler{admin.Do(admin.NoteBackupVerb, func(_ context.Context, n admin.BackupNote) error {
+		r.noteEvent(history.Event{Kind: history.Backup, Text: "A backup was completed"})
+		return r.backups.Note(n)
+	})}
 }

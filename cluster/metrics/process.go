@@ -59,3 +59,10 @@ func numbersAfter(file, text string) func(i int) float64 {
 		return math.NaN()
 	}
 }
+
+// Heap returns the bytes of the objects on the process's heap.
+func Heap() int64 {
+	s := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+	metrics.Read(s)
+	return int64(s[0].Value.Uint64())
+}

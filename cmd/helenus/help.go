@@ -12,7 +12,7 @@ import (
 // verbGroups are the headings of --help, with their verbs in order.
 var verbGroups = []struct{ title, verbs string }{
 	{"Run a node", "start demo test-server cassandra ccm-home"},
-	{"Work with a running cluster", "cqlsh nodetool backup restore feed bench shrink"},
+	{"Work with a running cluster", "cqlsh nodetool backup restore feed bench shrink diagnose"},
 	{"Come from Cassandra", "import migrate"},
 	{"Tools", "sstable fql metadata tokens hash-password keygen decrypt"},
 	{"About this program", "settings version help"},
@@ -27,6 +27,7 @@ var examples = map[string][]string{
 	"backup":        {"backup /mnt/backups --name monday", "backup list /mnt/backups"},
 	"restore":       {"restore /mnt/backups --name monday --keyspace shop"},
 	"feed":          {"feed tail orders", "feed tail orders --until-now"},
+	"diagnose":      {"diagnose", "diagnose report.zip --host 10.0.0.1 --admin-token-file token"},
 	"shrink":        {"shrink 'db-%d.db-nodes.shop.svc.cluster.local' --keep 3 --admin-token-file token"},
 	"import":        {"import /var/lib/cassandra/data --data-dir data"},
 	"migrate":       {"migrate node1/data node2/data node3/data"},

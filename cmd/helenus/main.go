@@ -45,7 +45,7 @@ func run(args []string) int {
 	if !startsNode { // setting up the flags of the other verbs would delay a node's start by a millisecond
 		root.AddCommand(demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
 		root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
-		root.AddCommand(keygenCommand(), decryptCommand(), feedCommand())
+		root.AddCommand(keygenCommand(), decryptCommand(), feedCommand(), diagnoseCommand())
 	}
 	arrange(root)
 	if asksForVersion(root, args) {

@@ -21,11 +21,17 @@ var harmless = []string{"keyspace", "table", "kind", "sampler", "count", "took_m
 
 // Hide wraps a log handler. While the callback "hiding" returns true, a record that was logged with Quoting gets its other message, and
 // loses the attributes that may quote users' data.
-func Hide(h slog.Handler, hiding func() bool) slog.Handler { return hider{h, hiding} }
+func Hide(h slog.Handler, hiding func() bool) slog.Handler {
+	return hider{h, hiding, "hidden by encryption_at_rest"}
+}
+
+// Always is Hide for a handler that must never see users' data.
+func Always(h slog.Handler) slog.Handler { return hider{h, func() bool { return true }, "hidden"} }
 
 type hider struct {
 	slog.Handler
 	hiding func() bool
+	note   string
 }
 
 // Handle implements slog.Handler.
@@ -41,14 +47,16 @@ func (h hider) Handle(ctx context.Context, r slog.Record) error {
 		}
 		return true
 	})
-	hidden.AddAttrs(slog.String("details", "hidden by encryption_at_rest"))
+	hidden.AddAttrs(slog.String("details", h.note))
 	return h.Handler.Handle(ctx, hidden)
 }
 
 // WithAttrs implements slog.Handler.
 func (h hider) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return hider{h.Handler.WithAttrs(attrs), h.hiding}
+	return hider{h.Handler.WithAttrs(attrs), h.hiding, h.note}
 }
 
 // WithGroup implements slog.Handler.
-func (h hider) WithGroup(name string) slog.Handler { return hider{h.Handler.WithGroup(name), h.hiding} }
+func (h hider) WithGroup(name string) slog.Handler {
+	return hider{h.Handler.WithGroup(name), h.hiding, h.note}
+}

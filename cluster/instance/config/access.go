@@ -88,6 +88,7 @@ func accessSettings() []setting {
 		text("superuser_password_file", func(c *Config) *string { return &c.Superuser.PasswordFile }),
 		truth("admin_allow_local_users", func(c *Config) *bool { return &c.AdminForAllUsers }),
 		truth("console_enabled", func(c *Config) *bool { return &c.Console }),
+		truth("history_enabled", func(c *Config) *bool { return &c.History }),
 		encryption("admin_encryption_options", func(c *Config) *Encryption { return &c.AdminEncryption }),
 		atLeast(0, "native_transport_max_auth_threads", func(c *Config) *int { return &c.Clients.ParallelLogins }),
 	}

@@ -68,6 +68,7 @@ type Config struct {
 	AdminForAllUsers bool
 	// Console turns on the web console on the admin port.
 	Console               bool
+	History               bool
 	Access                auth.Settings
 	CommitlogSync         string // periodic, batch or group
 	CommitlogSyncPeriod   time.Duration
@@ -176,7 +177,7 @@ func Default() *Config {
 		StorageCompatibilityMode: "CASSANDRA_4", ExpirationOverflow: "REJECT", UseStatementsEnabled: true, PreparedStatementsBytes: 10 << 20,
 		AutoSnapshot: true, KeyCacheSavePeriod: 4 * time.Hour,
 		Given: map[string]string{}, from: map[string]string{}, OlderProtocols: true, Guardrails: guardrail.Default(), Clients: defaultClients, Logs: defaultLogs,
-		Functions: defaultFunctions, Console: true,
+		Functions: defaultFunctions, Console: true, History: true,
 	}
 }
 

@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/instance/insight"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/planner/session"
@@ -44,6 +45,7 @@ const (
 type Options struct {
 	Node      Node
 	Inspector Inspector
+	Insight   *insight.Service
 	// Repairs returns the repairs that this node coordinates.
 	Repairs func() []admin.RepairSession
 	// Sample finds the node's busiest partitions.
@@ -98,6 +100,10 @@ func (k *call) answer(ctx context.Context, name string) (any, error) {
 		return k.load(), nil
 	case "vitals":
 		return k.opts.Inspector.Vitals(ctx), nil
+	case "past":
+		return with(ctx, k.body, k.past)
+	case "statements":
+		return with(ctx, k.body, k.statements)
 	case "checkup":
 		return k.checkup(ctx)
 	case "sizes":

@@ -16,6 +16,7 @@ import (
 var maintenanceVerbs = map[string]verb{
 	admin.ClientStatsVerb.Name:      clientStatsVerb,
 	admin.QueriesVerb.Name:          {summary: "List the statements that run or wait on this node", run: queries},
+	admin.TopQueriesVerb.Name:       topQueriesVerb,
 	admin.CancelQueryVerb.Name:      {summary: "Cancel a statement, also on its replicas", params: "<id>", run: cancelQuery},
 	admin.DisconnectVerb.Name:       disconnectVerb,
 	admin.ProfileLoadVerb.Name:      profileLoadVerb,

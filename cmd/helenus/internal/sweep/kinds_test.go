@@ -79,6 +79,7 @@ var kinds = []kind{
 	{name: "stand-in-label", pattern: "standin.*", beyond: "it is empty; TestDiskComesBack in integration/encryption has it"},
 	{name: "protections", pattern: "protections", beyond: "a start rewrites it, and needs it only if a security setting is empty"},
 	{name: "last-backup", pattern: "last.backup", beyond: "only helenus backup has it written; TestRecord in cluster/instance/lastbackup damages it"},
+	{name: "history", pattern: "history-*.journal", spared: "its loss is not announced; TestDamage in cluster/history damages it"},
 	{name: "home", pattern: "helenus.home", scene: folders},
 }
 

@@ -311,7 +311,7 @@ var spared = map[string]string{
 		"invalidatekeycache invalidaterowcache enableauditlog disableauditlog enablefullquerylog disablefullquerylog resetfullquerylog " +
 		"pauseautorepair resumeautorepair reloadseeds reloadssl clearclienthistory enableoldprotocolversions disableoldprotocolversions " +
 		"enablegossip disablegossip enablebinary disablebinary",
-	"they concern the requests of clients": "queries cancelquery disconnect",
+	"they concern the requests of clients": "queries cancelquery disconnect topqueries diagnose",
 	"they concern logins": "invalidatecidrpermissionscache updatecidrgroup dropcidrgroup reloadcidrgroupscache setauthcacheconfig invalidaterolescache " +
 		"invalidatecredentialscache invalidatenetworkpermissionscache invalidatepermissionscache",
 	"they concern files that belong to no table": "enablehandoff disablehandoff pausehandoff resumehandoff enablehintsfordc disablehintsfordc " +

@@ -1,0 +1,162 @@
+// Package insight tells operators what a cluster has been doing. It connects a node's statistics by statement and its history to the
+// node, and collects them from all members for nodetool topqueries, the web console and helenus diagnose. The main type is Service.
+package insight
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/history"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/statements"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Options connect a Service to its node.
+type Options struct {
+	Node       *cluster.Node
+	Statements *statements.Table
+	// History turns the history on. FS and Dir give its folder, as in history.Options.
+	History bool
+	FS      vfs.FS
+	Dir     string
+	Version string
+	Log     *slog.Logger
+}
+
+// Service is safe for concurrent use. Before Open, it only takes log records.
+type Service struct {
+	o      Options
+	opened atomic.Bool
+	// recorder is nil while there is no history.
+	recorder atomic.Pointer[history.Recorder]
+	lines    logLines
+	// scheduledRepair is the time of the last event about a scheduled repair, in Unix seconds.
+	scheduledRepair atomic.Int64
+}
+
+// Open starts the service. The node's Inspector must be open.
+func (s *Service) Open(o Options) {
+	if s.o = o; o.History {
+		s.recorder.Store(history.Open(history.Options{
+			FS: o.FS, Dir: o.Dir, Version: o.Version, Log: o.Log, Statements: o.Statements, Metrics: o.Node.Inspector.HistoryMetrics, Settings: s.settings,
+		}))
+	}
+	o.Node.OnSchemaEvent(s.schemaChanged)
+	s.opened.Store(true)
+}
+
+// Close ends the history. Only the first call says whether the stop was orderly.
+func (s *Service) Close(orderly bool) {
+	if r := s.recorder.Load(); r != nil {
+		r.Close(orderly)
+	}
+}
+
+// Note records an event, if the node has a history.
+func (s *Service) Note(e history.Event) {
+	if r := s.recorder.Load(); r != nil {
+		r.Note(e)
+	}
+}
+
+func (s *Service) schemaChanged(e schema.Event) {
+	name := strings.TrimSuffix(e.Keyspace+"."+e.Name, ".")
+	s.Note(history.Event{Kind: history.Schema, Text: "The " + strings.ToLower(e.Target) + " " + name + " was " + strings.ToLower(e.Change)})
+	if e.Change == "DROPPED" && (e.Target == "TABLE" || e.Target == "KEYSPACE") {
+		s.o.Statements.Forget(func(in *statements.Info) bool {
+			return in.Keyspace == e.Keyspace && (e.Name == "" || in.Table == e.Name)
+		})
+	}
+}
+
+// RoleDropped makes all nodes that answer in time forget the statements of a role.
+func (s *Service) RoleDropped(ctx context.Context, name string) {
+	ask[admin.Nothing](ctx, s, question{DroppedRole: name}, time.Second/4)
+}
+
+// Verbs returns the handlers of the service's admin verbs.
+func (s *Service) Verbs() []admin.Handler {
+	return []admin.Handler{
+		admin.DiagnoseVerb.By(s.diagnose),
+		admin.TopQueriesVerb.By(func(ctx context.Context, a admin.QuerySelection) (admin.TopQueries, error) {
+			return s.TopQueries(ctx, a, statements.Viewer{All: true})
+		}),
+	}
+}
+
+// question is what one node asks the others, as JSON. One of its fields is set.
+type question struct {
+	// Totals asks for the statistics since the start, and History for a part of the history. The answer is a history.Report, or null if
+	// there is no history.
+	Totals  *statements.Viewer `json:"totals,omitempty"`
+	History *history.Query     `json:"history,omitempty"`
+	// Files and Profile ask for an admin.Diagnosis.
+	Files       bool           `json:"files,omitempty"`
+	Profile     *admin.Profile `json:"profile,omitempty"`
+	DroppedRole string         `json:"dropped_role,omitempty"`
+}
+
+// answerTime is how long a node may take to answer.
+const answerTime = 10 * time.Second
+
+// Answer answers the question of a member, which may be this node.
+func (s *Service) Answer(ctx context.Context, text string) (any, error) {
+	var q question
+	switch err := json.Unmarshal([]byte(text), &q); {
+	case !s.opened.Load():
+		return nil, errors.New("the node is starting")
+	case err != nil:
+	case q.Totals != nil:
+		return history.Report{Statements: q.Totals.Visible(s.o.Statements.Totals())}, nil
+	case q.History != nil:
+		return s.ownHistory(ctx, *q.History)
+	case q.Files:
+		return s.ownFiles(ctx), nil
+	case q.Profile != nil:
+		return ownProfile(ctx, *q.Profile), nil
+	case q.DroppedRole != "":
+		s.o.Statements.Forget(func(in *statements.Info) bool { return in.Role == q.DroppedRole })
+		return admin.Nothing{}, nil
+	}
+	return nil, cluster.ErrUnknownQuestion
+}
+
+// ownHistory returns nil if the history is off. It gives the disk half of the time that is left for the answer.
+func (s *Service) ownHistory(ctx context.Context, q history.Query) (*history.Report, error) {
+	r, left := s.recorder.Load(), answerTime
+	if r == nil {
+		return nil, nil
+	}
+	if deadline, ok := ctx.Deadline(); ok {
+		left = min(left, time.Until(deadline))
+	}
+	ctx, cancel := context.WithTimeout(ctx, left/2)
+	defer cancel()
+	return r.Read(ctx, q)
+}
+
+// told is a member's answer, which is nil if the member is silent.
+type told[T any] struct {
+	admin.Asked
+	answer *T
+}
+
+func ask[T any](ctx context.Context, s *Service, q question, patience time.Duration) (all []told[T]) {
+	text, _ := json.Marshal(q) // plain data cannot fail
+	for _, a := range s.o.Node.Inspector.AskAll(ctx, string(text), patience) {
+		t := told[T]{Asked: a.Asked}
+		if a.Silence == "" && json.Unmarshal(a.Body, &t.answer) != nil {
+			t.Silence, t.answer = admin.NoAnswer, nil
+		}
+		all = append(all, t)
+	}
+	return all
+}

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"archive/zip"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
+	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+)
+
+func diagnoseCommand() *cobra.Command {
+	var f clusterFlags
+	var profile admin.Profile
+	cmd := &cobra.Command{Use: "diagnose [FILE]", Short: "Write a zip archive about all nodes for a bug report, without rows, keys or secrets", Args: cobra.MaximumNArgs(1)}
+	f.addAccess(cmd)
+	cmd.Flags().Lookup("host").Usage = "admin endpoint of any one node, HOST[:PORT]"
+	cmd.Flags().IntVar(&profile.Seconds, "profile-seconds", 5, "length of the processor profile, or 0 for none")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(f.hosts) != 1 {
+			return usageError{errors.New("--host takes one node, which asks the others"), cmd}
+		}
+		if err := f.readAccess(); err != nil {
+			return err
+		}
+		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
+		defer stop()
+		name := append(args, time.Now().UTC().Format("helenus-diagnosis-20060102-150405.zip"))[0]
+		file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return err
+		}
+		var d admin.Diagnosis
+		if err = nodetool.NewClient(backup.AdminAddress(f.hosts[0]), f.access).Call(ctx, admin.DiagnoseVerb.Name, profile, &d); err == nil {
+			err = writeDiagnosis(file, d)
+		}
+		if err = errors.Join(err, file.Close()); err != nil {
+			return errors.Join(err, os.Remove(name))
+		}
+		for _, line := range d.Missing {
+			fmt.Fprintln(cmd.ErrOrStderr(), "Missing:", nodetool.Printable(line))
+		}
+		fmt.Fprintf(cmd.OutOrStdout(), "Wrote %s. It shows your schema, addresses and role names, so look at it before you publish it.\n", name)
+		return nil
+	}
+	return cmd
+}
+
+// writeDiagnosis writes the files as a zip archive.
+func writeDiagnosis(w io.Writer, d admin.Diagnosis) error {
+	files := map[string][]byte{}
+	if maps.Copy(files, d.Files); len(d.Missing) > 0 {
+		files["missing.txt"] = []byte(strings.Join(d.Missing, "\n") + "\n")
+	}
+	archive := zip.NewWriter(w)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if !fs.ValidPath(name) {
+			return fmt.Errorf("the node has sent a file with the invalid name %q", name)
+		}
+		entry, err := archive.CreateHeader(&zip.FileHeader{Name: "diagnosis/" + name, Method: zip.Deflate, Modified: time.Now()})
+		if err == nil {
+			_, err = entry.Write(files[name])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return archive.Close()
+}
