@@ -35,3 +35,27 @@ export function cut(text: string, length: number): string {
 export function messageOf(e: unknown): string {
   return e instanceof Error ? e.message : String(e);
 }
+
+/** short spells a large number with a letter, such as 1.2M. */
+export function short(n: number): string {
+  return n < 10_000 ? number(n) : n.toLocaleString("en", { notation: "compact", maximumSignificantDigits: 3 });
+}
+
+export function micros(n: number): string {
+  return n < 1e6 ? `${number(n / 1000)} ms` : n < 1e9 ? `${number(n / 1e6)} s` : duration(n / 1e6);
+}
+
+export function day(ms: number): string {
+  return new Date(ms).toLocaleDateString("en-GB", { day: "numeric", month: "short" });
+}
+
+/** moment is clock, with the day unless that is the day of the other time. */
+export function moment(ms: number, other = Date.now()): string {
+  return day(ms) === day(other) ? clock(ms) : `${day(ms)} ${clock(ms)}`;
+}
+
+/** period names a range of time, such as "6h" or one between two times. */
+export function period(range: string | [number, number]): string {
+  if (typeof range !== "string") return `${moment(range[0])} to ${moment(range[1], range[0])}`;
+  return `The last ${count(parseInt(range), { m: "minute", h: "hour" }[range.at(-1)!] ?? "day").replace(/^1 /, "")}`;
+}

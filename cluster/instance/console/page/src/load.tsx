@@ -2,54 +2,17 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { access, call, inSession, type Size } from "./api";
 import { bytes, clock, cut, messageOf, number } from "./format";
+import { Happened } from "./happened";
 import { type Answer, Card, pollTime, Problem, Progress, Table, useAnswer } from "./parts";
-import { Plot } from "./plot";
-import type { Moment, Vitals } from "./vitals";
+import { gapsOf, happenings, type Past, recorded, recordedSince, watched } from "./past";
+import { asked, go, live, type Place, refreshTime, type Span } from "./place";
+import type { Scene } from "./plot";
+import { Plots } from "./plots";
+import { RangeChoice } from "./range";
+import type { OpenInQuery } from "./statements";
+import type { Moment } from "./vitals";
 
 type Samples = Record<"READS" | "WRITES" | "WRITE_SIZE", { table: string; value: string; count: number }[]>;
-
-type Figure = (v: Vitals) => number;
-
-const sum = (numbers: number[]): number => numbers.reduce((a, b) => a + b, 0);
-
-/** Plots draws the nodes of the moments together. one names the node if they hold only a chosen one. */
-function Plots({ past, one }: { past: Moment[]; one?: string }): VNode {
-  const times = past.map((m) => m.at / 1000);
-  const told = past.map((m) => m.nodes.flatMap((n) => n.vitals ?? []));
-  const line = (of: (all: Vitals[]) => number | null): (number | null)[] => told.map((all) => (all.length ? of(all) : null));
-  // Each node has a rate of its own, so that one that comes or goes makes no jump.
-  const rate = (total: Figure): (number | null)[] => past.map((m, i) => {
-    const rates = m.nodes.flatMap(({ host_id, vitals: now }) => {
-      const last = past[i - 1]?.nodes.find((n) => n.host_id === host_id)?.vitals;
-      return now && last?.started === now.started && last.at < now.at ? ((total(now) - total(last)) * 1000) / (now.at - last.at) : [];
-    });
-    return rates.length ? sum(rates) : null;
-  });
-  const slowest = (figure: Figure): (number | null)[] => line((all) => Math.max(...all.map(figure)) || null);
-  const fullest = (figure: Figure): (number | null)[] => line((all) => figure(all.reduce((a, b) => (b.heap / b.memory_limit > a.heap / a.memory_limit ? b : a))) / 2 ** 20);
-  const total = (figure: Figure): (number | null)[] => line((all) => sum(all.map(figure)));
-  const ms = (n: number): string => `${number(n)} ms`;
-  return (
-    <div class="plots">
-      <Plot title="Requests a second" of={one ?? "all nodes"} times={times} show={number}
-        lines={{ Reads: rate((v) => v.reads.count), Writes: rate((v) => v.writes.count) }} />
-      <Plot title="Read latency" of={one ?? "slowest node"} times={times} show={ms}
-        lines={{ Median: slowest((v) => v.reads.p50), "99th percentile": slowest((v) => v.reads.p99) }} />
-      <Plot title="Write latency" of={one ?? "slowest node"} times={times} show={ms}
-        lines={{ Median: slowest((v) => v.writes.p50), "99th percentile": slowest((v) => v.writes.p99) }} />
-      <Plot title="Errors a second" of={one ?? "all nodes"} times={times} show={number}
-        lines={{ Timeouts: rate((v) => v.timeouts), Unavailable: rate((v) => v.unavailables), Failures: rate((v) => v.failures) }} />
-      <Plot title="Memory" of={one ?? "fullest node"} times={times} show={(n) => `${number(n)} MiB`} limit="Limit"
-        lines={{ Heap: fullest((v) => v.heap), Memtables: fullest((v) => v.memtables), Requests: fullest((v) => v.request_memory), Limit: fullest((v) => v.memory_limit) }} />
-      <Plot title="Compactions" of={one ?? "all nodes"} times={times} show={number}
-        lines={{
-          Running: total((v) => v.compactions.active_compactions?.length ?? 0),
-          Pending: total((v) => sum(Object.values(v.compactions.pending_tasks ?? {}))),
-          "Ended a second": rate((v) => v.compactions.compactions_completed),
-        }} />
-    </div>
-  );
-}
 
 function SlowQueries(): VNode {
   const { value, error } = useAnswer(() => inSession<{ at: number; took: number; plan: string; query: string }[]>("slow"), [], pollTime);
@@ -99,9 +62,31 @@ function LargePartitions(): VNode {
   );
 }
 
-export function LoadView({ past, error }: { past: Moment[]; error?: string }): VNode {
-  const [chosen, setChosen] = useState("");
-  const all = past.at(-1)?.nodes;
+interface Props { moments: Moment[]; place: Place; openInQuery: OpenInQuery }
+
+/** Timeline shows the plots of all nodes or of one, and beside them what happened. */
+function Timeline({ past, one, moments, place, openInQuery }: Props & { past: Past; one?: { host_id: string; address: string } }): VNode {
+  const nodes = past.nodes.filter((n) => !one || n.host_id === one.host_id);
+  const whole = nodes.every((n) => n.covered ?? n.silence === "down");
+  const latest = place.range === live ? watched(moments, one?.host_id) : [];
+  const range: Span = [place.range === live ? recordedSince(past) : past.from, Math.max(past.to, latest.at(-1)?.at ?? 0, past.from + past.step)];
+  const scene: Scene = {
+    range, selected: place.selected, events: happenings(nodes), gaps: gapsOf(past, nodes, typeof place.range === "string"),
+    // A selection also fixes the range, so that the plots stand still and a link keeps its meaning.
+    select: ([from, to]) => go({ range, selected: [Math.floor(from / past.step) * past.step, Math.ceil(to / past.step) * past.step] }),
+  };
+  return (
+    <div class="night">
+      <Plots scene={scene} recorded={recorded(past, nodes)} watched={latest} whole={whole} one={one?.address} />
+      <Happened place={place} scene={scene} openInQuery={openInQuery} />
+    </div>
+  );
+}
+
+export function LoadView({ error, ...props }: Props & { error?: string }): VNode {
+  const { range, node: chosen } = props.place;
+  const { value: past, error: pastError } = useAnswer(() => call<Past>("past", asked(range)), [String(range)], refreshTime(range));
+  const all = props.moments.at(-1)?.nodes;
   if (!all) return <Problem text={error} />;
   const one = all.length === 1 ? all[0] : all.find((n) => n.host_id === chosen);
   const shown = one ? [one] : all;
@@ -109,19 +94,22 @@ export function LoadView({ past, error }: { past: Moment[]; error?: string }): V
   const superuser = !access.logins || access.session?.superuser;
   return (
     <div class="stack">
-      <Problem text={error} />
+      <Problem text={error ?? pastError} />
       <div class="tools heading">
         <label>
           Load of{" "}
-          <select value={one?.host_id ?? ""} onChange={(e) => setChosen(e.currentTarget.value)}>
+          <select value={one?.host_id ?? ""} onChange={(e) => go({ node: e.currentTarget.value })}>
             {all.length > 1 && <option value="">the whole cluster</option>}
             {all.map((n) => <option value={n.host_id}>node {n.address}</option>)}
           </select>
         </label>
+        <RangeChoice range={range} />
+        {past?.nodes.filter((n) => n.silence && shown.some((s) => s.host_id === n.host_id && !s.silence))
+          .map((n) => <span class="busy" role="status">The past of {n.address} is missing: {n.silence}</span>)}
         {shown.filter((n) => n.silence).map((n) => <span class="busy" role="status">No figures of {n.address}: {n.silence}</span>)}
-        <footer class="faint hint">Same as <code>nodetool vitals</code></footer>
+        <footer class="faint hint">Same as <code>nodetool vitals</code> and <code>topqueries</code></footer>
       </div>
-      <Plots past={one ? past.map((m) => ({ ...m, nodes: m.nodes.filter((n) => n.host_id === one.host_id) })) : past} one={one?.address} />
+      {past && <Timeline past={past} one={one} {...props} />}
       {active.length > 0 && (
         <Card title="Running compactions" same="nodetool compactionstats">
           {active.map((c) => (

@@ -14,8 +14,8 @@ import { save } from "./save";
 import { Trace } from "./trace";
 import { Tree } from "./tree";
 
-/** Handed is a statement that another view hands over, to be added to the editor and run. */
-export interface Handed { text: string }
+/** Handed is a statement that another view hands over, to be added to the editor. It runs at once only if "run" says so. */
+export interface Handed { text: string; run: boolean }
 
 /** Work is something that the button Stop can end. */
 type Work = (signal: AbortSignal) => Promise<void>;
@@ -99,6 +99,7 @@ export function QueryView({ shown, handed }: { shown: boolean; handed?: Handed }
     editor.current.textarea.focus();
     if (!handed || handed === taken.current) return;
     append(editor.current, (taken.current = handed).text);
+    if (!handed.run) return;
     runNow({});
     editor.current.textarea.selectionStart = editor.current.value.length;
   }, [shown, handed]);

@@ -1,4 +1,4 @@
-// The figures of all nodes over time. The nodes keep no history, so the page collects one as long as it is open.
+// The present figures of all nodes. The page collects them while it is open, because they are finer than the history that the nodes keep.
 import { useRef } from "preact/hooks";
 import { call } from "./api";
 import { keepColours } from "./colours";

@@ -118,12 +118,12 @@ test("the keyboard alone reaches each view, completes, runs and recalls", async 
   await page.locator(".ring").waitFor();
   await keys("Tab", "Tab", "Enter");
   await page.getByRole("listbox").waitFor();
-  await keys("Tab", "Tab", "Tab");
+  await keys("Tab", "Tab", "Tab", "Tab");
   await page.keyboard.type("shop.");
   await page.getByRole("option", { name: "shop.items" }).waitFor();
   await keys("Tab", "ArrowDown");
   await card(page, "CQL of materialized view by_id").waitFor();
-  await keys("Shift+Tab", "Shift+Tab", "Shift+Tab", "Enter");
+  await keys("Shift+Tab", "Shift+Tab", "Shift+Tab", "Shift+Tab", "Enter");
   await page.locator("textarea:focus").waitFor();
   for (const [typed, offered] of [["sel", "SELECT"], ["* fr", "FROM"], ["sho", "shop."], ["it", "items"], ["where ki", "kind"]]) {
     await page.keyboard.type(typed!);
@@ -138,7 +138,7 @@ test("the keyboard alone reaches each view, completes, runs and recalls", async 
   await page.getByText("2 rows").waitFor();
   await keys("Control+a", "Delete", ...Array<string>(9).fill("Tab"), "Enter", "Tab", "Enter");
   assert.equal(await page.getByLabel("Statements").inputValue(), text);
-  await keys("Shift+Tab", "Enter");
+  await keys("Shift+Tab", "Shift+Tab", "Enter");
   await card(page, "Memory").waitFor();
   await page.close();
 });
@@ -159,12 +159,14 @@ test("the load shows its requests, its slow queries and its partitions", async (
   const second = site.background(bench("write", "--rate=20", "--duration=5m", `--addr=${site.host(2)}:${site.ports.cql}`));
   await sameWrites([1, 2]);
   await card(page, "Requests a second").getByText("all nodes").waitFor();
-  for (const title of ["Read latency", "Write latency", "Memory"]) assert.ok((await figures(title)).slice(0, 2).every((n) => n > 0), title);
+  for (const title of ["Read latency", "Write latency", "Memory"]) await eventually(async () => assert.ok((await figures(title)).slice(0, 2).every((n) => n > 0), title));
+  await card(page, "Costliest in the cluster").getByText(/ in [\d,]+ calls/).first().waitFor();
   assert.equal(await card(page, "Memory").locator(".limit").innerText(), "Limit\n1,024 MiB");
   await page.getByLabel("Load of").selectOption(`node ${site.host(2)}`);
   await sameWrites([2]);
   await card(page, "Requests a second").getByText(site.host(2)).waitFor();
   await page.getByRole("heading", { name: `Only on node ${site.host(1)}` }).waitFor();
+  await page.getByLabel("Load of").selectOption("the whole cluster");
   second.kill();
   page.off("response", record);
   const stats = await site.nodetool(1, "tablestats -H shop.items");

@@ -80,9 +80,11 @@ export class Site {
 
   /** background runs the program until the site closes. */
   background(args: string[], env: Record<string, string> = {}): ChildProcess {
-    const child = spawn(program, args, { env: { ...process.env, ...env }, stdio: ["ignore", "ignore", "pipe"], timeout: lifetime, killSignal: "SIGKILL" });
+    // A node with faults takes orders on its standard input, and answers on a fourth file.
+    const orders = env.MACHINE_FAULTS ? "pipe" : "ignore";
+    const child = spawn(program, args, { env: { ...process.env, ...env }, stdio: [orders, "ignore", "pipe", orders], timeout: lifetime, killSignal: "SIGKILL" });
     let log = "";
-    child.stderr.on("data", (text) => (log = `${log}${text}`.slice(-4000)));
+    child.stderr!.on("data", (text) => (log = `${log}${text}`.slice(-4000)));
     child.on("exit", (code) => code && console.error(`helenus ${args.join(" ")}: exit ${code}\n${log}`));
     this.processes.push(child);
     return child;
@@ -105,6 +107,17 @@ export class Site {
 
   kill(n: number): Promise<void> {
     return kill(this.nodes.get(n)!);
+  }
+
+  /** stop ends a node in an orderly way. */
+  async stop(n: number): Promise<void> {
+    this.nodes.get(n)!.kill();
+    await once(this.nodes.get(n)!, "exit");
+  }
+
+  /** order gives an Order of internal/testutil/faults to a node that was started with MACHINE_FAULTS. */
+  order(n: number, order: object): void {
+    this.nodes.get(n)!.stdin!.write(`${JSON.stringify(order)}\n`);
   }
 
   nodetool(n: number, command: string): Promise<string> {
@@ -137,13 +150,13 @@ export class Site {
   }
 
   /** visit opens the console of node 1 in a browser profile of its own. */
-  async visit(options: BrowserContextOptions = {}): Promise<Page> {
+  async visit(options: BrowserContextOptions = {}, hash = ""): Promise<Page> {
     const page = await this.browser.newPage(options);
     page.setDefaultTimeout(patience);
     page.on("console", (m) => ["error", "warning"].includes(m.type()) && this.errors.push(m.text()));
     page.on("pageerror", (e) => this.errors.push(e.message));
     page.on("request", (r) => r.url().startsWith(this.url(1)) || this.errors.push(`a request to ${r.url()}`));
-    await page.goto(this.url(1));
+    await page.goto(this.url(1) + hash);
     return page;
   }
 }

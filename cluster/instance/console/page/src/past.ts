@@ -1,0 +1,85 @@
+// The history of all nodes, as the plots and the list of events need it.
+import type { Span } from "./place";
+import type { Moment, Vitals } from "./vitals";
+
+export interface Asked { address: string; host_id: string; silence?: string }
+
+interface NodeEvent { at: number; kind: string; text: string; peer?: string }
+
+/** NodePast and Past are the types of cluster/instance/insight. */
+export interface NodePast extends Asked { covered?: number[]; metrics?: Record<string, number[]>; gaps?: Span[]; events?: NodeEvent[] }
+export interface Past { from: number; to: number; step: number; nodes: NodePast[] }
+
+/** Point holds the metrics of one node, by their names in cluster/history. A Column has a point for each node that has one at that time. */
+export type Point = Record<string, number>;
+export interface Column { at: number; points: Point[] }
+
+/** Happening is an event, with all nodes that have told of it. */
+export interface Happening extends NodeEvent { tone: "bad" | "good" | "faint"; nodes: string[] }
+
+export interface Gap { span: Span; address: string }
+
+export function recorded(past: Past, nodes: NodePast[]): Column[] {
+  return Array.from({ length: Math.ceil((past.to - past.from) / past.step) }, (_, i) => ({
+    at: Math.min(past.from + (i + 0.5) * past.step, past.to - 1),
+    points: nodes.flatMap<Point>((n) => (n.covered?.[i] ? Object.fromEntries(Object.entries(n.metrics!).map(([name, values]) => [name, values[i]!])) : [])),
+  }));
+}
+
+/** recordedSince returns where the live plots begin. On a young cluster they leave out the time before its first record. */
+export function recordedSince(past: Past): number {
+  const firsts = past.nodes.map((n) => (n.gaps?.[0]?.[0] === past.from ? 0 : (n.covered?.findIndex((ms) => ms > 0) ?? (n.silence === "down" ? Infinity : 0))));
+  return Math.max(past.from, Math.min(past.from + Math.min(...firsts) * past.step, past.to - 60_000));
+}
+
+function between(last: Vitals, now: Vitals): Point {
+  const rate = (total: (v: Vitals) => number): number => ((total(now) - total(last)) * 1000) / (now.at - last.at);
+  return {
+    reads: rate((v) => v.reads.count), writes: rate((v) => v.writes.count),
+    timeouts: rate((v) => v.timeouts), unavailables: rate((v) => v.unavailables), failures: rate((v) => v.failures),
+    read_p50: 1000 * now.reads.p50, read_p99: 1000 * now.reads.p99, write_p50: 1000 * now.writes.p50, write_p99: 1000 * now.writes.p99,
+    heap: now.heap, memtables: now.memtables, request_memory: now.request_memory, memory_limit: now.memory_limit,
+    compactions_running: now.compactions.active_compactions?.length ?? 0, compactions_ended: rate((v) => v.compactions.compactions_completed),
+    compactions_pending: Object.values(now.compactions.pending_tasks ?? {}).reduce((a, b) => a + b, 0),
+  };
+}
+
+/** watched turns the vitals that the page has collected into columns. Each node has a rate of its own, so that one that comes or goes makes no jump. */
+export function watched(moments: Moment[], only?: string): Column[] {
+  return moments.slice(1).map((m, i) => ({
+    at: m.nodes.find((n) => n.self)?.vitals?.at ?? m.at,
+    points: m.nodes.flatMap<Point>(({ host_id, vitals: now }) => {
+      const last = moments[i]!.nodes.find((n) => n.host_id === host_id)?.vitals;
+      return (!only || only === host_id) && now && last?.started === now.started && last.at < now.at ? between(last, now) : [];
+    }),
+  }));
+}
+
+const tones: Record<string, Happening["tone"]> = { crash: "bad", down: "bad", sick: "bad", start: "good", up: "good", well: "good" };
+
+/** Nodes that tell the same within so many milliseconds mean the same event. */
+const sameTime = 10_000;
+
+export function happenings(nodes: NodePast[]): Happening[] {
+  const all: Happening[] = [];
+  const latest = new Map<string, Happening>();
+  for (const e of nodes.flatMap((n) => n.events?.map((e) => ({ ...e, address: n.address })) ?? []).sort((a, b) => a.at - b.at)) {
+    const same = latest.get(e.text);
+    if (same && e.at - same.at < sameTime && !same.nodes.includes(e.address)) {
+      same.nodes = [...same.nodes, e.address].sort();
+    } else {
+      all.push({ ...e, tone: tones[e.kind] ?? "faint", nodes: [e.address] });
+      latest.set(e.text, all.at(-1)!);
+    }
+  }
+  return all;
+}
+
+/** gapsOf returns the times in which nodes did not run. A node that is down now cannot tell, so the others say since when. */
+export function gapsOf(past: Past, nodes: NodePast[], endsNow: boolean): Gap[] {
+  return nodes.flatMap(({ address, silence, gaps = [] }) => {
+    if (silence !== "down") return gaps.map((span) => ({ span, address }));
+    const last = happenings(past.nodes).filter((e) => e.peer === address).at(-1);
+    return (last ? last.kind === "down" : endsNow) ? [{ span: [last?.at ?? past.from, Infinity] as Span, address }] : [];
+  });
+}

@@ -1,0 +1,126 @@
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { access, call, inSession } from "./api";
+import { count, cut, micros, number, period, short } from "./format";
+import { type Answer, Card, Problem, useAnswer } from "./parts";
+import type { Asked } from "./past";
+import { asked, type Place, refreshTime, type Span } from "./place";
+import { RangeChoice } from "./range";
+
+const columns = {
+  total_micros: "Total time", calls: "Calls", errors: "Errors", p50_micros: "Median", p99_micros: "99th",
+  rows_returned: "Returned", rows_read: "Rows read", tombstones_read: "Tombstones", disk_reads: "Disk reads",
+};
+type Figure = keyof typeof columns;
+
+interface Advice { problem: string; evidence: string; fix: string; command?: string }
+
+/** Costed is the type Judged of cql/statements. */
+interface Costed extends Record<Figure, number> { id: string; statement: string; keyspace?: string; role?: string; advice?: Advice[] }
+
+interface Top { statements: Costed[]; missing?: Asked[] }
+
+export type OpenInQuery = (text: string) => void;
+
+/** useStatements asks for a range of time, or without one for the totals since each node's start. It never shows another range's answer. */
+function useStatements(range: string | Span | undefined, top: number): Answer<Top> {
+  const of = String(range);
+  const ask = async (): Promise<Top & { of: string }> => ({ ...(await (access.logins ? inSession : call)<Top>("statements", { ...(range && asked(range)), top })), of });
+  const { value, error } = useAnswer(ask, [of], refreshTime(range ?? "10m"));
+  return { value: value?.of === of ? value : undefined, error };
+}
+
+function Advised({ of, openInQuery }: { of: Costed; openInQuery: OpenInQuery }): VNode {
+  return (
+    <>
+      {of.advice?.map(({ problem, evidence, fix, command }) => (
+        <p class="warning advice">
+          <b>{problem}.</b> {evidence} {fix}
+          {command && <code>{command}</code>}
+          {command?.startsWith("CREATE") && <button class="link" onClick={() => openInQuery(command)}>Open in the editor</button>}
+        </p>
+      ))}
+    </>
+  );
+}
+
+/** Share is a bar for a statement's part of a figure. */
+function Share({ of, among, figure }: { of: Costed; among: Costed[]; figure: Figure }): VNode {
+  return <div class="share"><i style={{ width: `${(100 * of[figure]) / Math.max(1, ...among.map((s) => s[figure]))}%` }} /></div>;
+}
+
+/** Costliest lists the first few statements of a range of time, beside the plots. */
+export function Costliest({ range, openInQuery }: { range: string | Span; openInQuery: OpenInQuery }): VNode {
+  const { value, error } = useStatements(range, 5);
+  const all = value?.statements.filter((s) => s.id !== "0");
+  return (
+    <div class="costliest">
+      <Problem text={error} />
+      {!all?.length && !error && <p class="faint">{all ? "No statement was recorded in this time." : "Loading …"}</p>}
+      {all?.map((s) => (
+        <article key={s.id}>
+          <code>{cut(s.statement, 200)}</code>
+          <Share of={s} among={all} figure="total_micros" />
+          <p class="faint scope">
+            {micros(s.total_micros)} in {count(s.calls, "call")} · 99th percentile {micros(s.p99_micros)}{s.role && ` · role ${s.role}`}
+            {s.errors > 0 && <span class="bad"> · {count(s.errors, "error")}</span>}
+          </p>
+          <Advised of={s} openInQuery={openInQuery} />
+        </article>
+      ))}
+    </div>
+  );
+}
+
+const listed = 100;
+
+export function StatementsView({ place, openInQuery }: { place: Place; openInQuery: OpenInQuery }): VNode {
+  const [order, setOrder] = useState<Figure>("total_micros");
+  const [search, setSearch] = useState("");
+  const [totals, setTotals] = useState(false);
+  const range = place.selected ?? place.range;
+  const { value, error } = useStatements(totals ? undefined : range, 1000);
+  const matches = (s: Costed): boolean => [s.statement, s.keyspace, s.role, s.advice?.map((a) => a.problem)].join(" ").toLowerCase().includes(search.toLowerCase());
+  const all = value?.statements.filter(matches).sort((a, b) => b[order] - a[order]) ?? [];
+  const figures = Object.keys(columns) as Figure[];
+  return (
+    <div class="stack">
+      <div class="tools heading">
+        {!totals && <RangeChoice range={range} />}
+        <label class="plain"><input type="checkbox" checked={totals} onChange={() => setTotals(!totals)} /> Totals since the nodes started</label>
+        {value?.missing?.map((n) => <span class="busy" role="status">Missing from {n.address}: {n.silence}</span>)}
+      </div>
+      <Problem text={error} />
+      <Card title={totals ? "Since the nodes started" : period(range)} same={`nodetool topqueries${totals ? "" : " --since TIME"}`}
+        tools={<input type="search" placeholder="Text, role or advice" aria-label="Search" value={search} onInput={(e) => setSearch(e.currentTarget.value)} />}>
+        {all.length === 0 ? <p class="faint">{value ? "No statement was found." : "Loading …"}</p> : (
+          <table class="list costs">
+            <thead>
+              <tr>
+                <th>Statement</th>
+                {figures.map((f) => <th class="number" aria-sort={f === order ? "descending" : undefined}><button onClick={() => setOrder(f)}>{columns[f]}</button></th>)}
+              </tr>
+            </thead>
+            <tbody>
+              {all.slice(0, listed).map((s) => (
+                <tr key={s.id}>
+                  <td>
+                    <code>{s.statement}</code> {s.keyspace && !s.statement.includes(`${s.keyspace}.`) && <mark>in {s.keyspace}</mark>} {s.role && <mark>role {s.role}</mark>}
+                    <Share of={s} among={all} figure={order} />
+                    <Advised of={s} openInQuery={openInQuery} />
+                  </td>
+                  {figures.map((f) => (
+                    <td class={`number ${!s[f] ? "faint" : f === "errors" ? "bad" : ""}`} data-head={columns[f]} title={f.endsWith("micros") ? undefined : number(s[f])}>
+                      {f.endsWith("micros") ? micros(s[f]) : short(s[f])}
+                    </td>
+                  ))}
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        )}
+        {all.length > listed && <p class="faint">The search also finds {count(all.length - listed, "further statement")}.</p>}
+      </Card>
+    </div>
+  );
+}
