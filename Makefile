@@ -23,7 +23,7 @@ EARLIER_CHART ?= eac56afa
 RELEASED ?= eac56afa 11f918d7
 
 NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate model indexes powercuts sweep abuse multiply instructions \
-	clients tutorial sstables encryption stores feeds medusa migrate versions
+	clients tutorial sstables encryption stores feeds medusa migrate versions alerts
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
 GOTEST ?= $(GO) test
@@ -207,7 +207,7 @@ migrate-twins: build ## TWINS (50) random histories on a Cassandra that is left 
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(or $(TWINS),50) $(GO) test -tags outside ./migration -run TestTwins -count=1 -timeout 0 -v
 
 ##@ Drivers and other outside programs
-.PHONY: clients clients-ring tutorial suites temporal dashboards encryption stores feeds medusa
+.PHONY: clients clients-ring tutorial suites temporal dashboards alerts encryption stores feeds medusa
 
 clients: build ## seven real clients against Helenus, as a table client x protocol version
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./clients/run.sh
@@ -226,6 +226,9 @@ temporal: build ## a Temporal server with Helenus as its database, killed under 
 
 dashboards: build ## Prometheus checks /metrics and runs the queries of public Grafana dashboards (needs git; compiles for minutes)
 	cd integration/dashboards && HELENUS_BIN=$(CURDIR)/$(BIN) ./run.sh
+
+alerts: ## promtool tests the alert rules of docs/alerts.yaml (needs promtool or apt-get)
+	./integration/alerts/run.sh
 
 encryption: build ## Vault, age, a reader in Python and Cassandra judge encrypted nodes and backups (needs Linux with apt-get, micromamba, Python 3, Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./encryption/run.sh
@@ -363,7 +366,7 @@ bench-packages: packages ## 100 starts through each package beside the plain pro
 	packaging/projects/run.sh bin/packages suite python
 
 ##@ The web console
-.PHONY: console console-lint console-test
+.PHONY: console console-lint console-test console-incidents
 
 console: $(PAGE)/node_modules ## build the web console's page, which is committed so that Go alone builds the program (needs Node.js)
 	cd $(PAGE) && npm run -s build
@@ -373,6 +376,10 @@ console-lint: $(PAGE)/node_modules ## the page's build against its source, the t
 
 console-test: build $(PAGE)/node_modules ## each view of the console in Chromium, against real nodes (needs Node.js and chromium)
 	cd $(PAGE) && HELENUS_BIN=$(CURDIR)/$(BIN) npm test
+
+console-incidents: $(PAGE)/node_modules ## Chromium finds five staged incidents in the console, in five minutes; SCREENSHOTS=FOLDER keeps pictures (needs Node.js and chromium)
+	CGO_ENABLED=0 $(GO) build -trimpath -tags faults -o $(BIN)-faults ./cmd/helenus
+	cd $(PAGE) && HELENUS_BIN=$(CURDIR)/$(BIN)-faults npx tsx --test --test-reporter=spec test/incidents.ts
 
 $(PAGE)/node_modules: $(PAGE)/package-lock.json
 	cd $(PAGE) && npm ci --ignore-scripts --no-audit --no-fund
