@@ -45,13 +45,14 @@ func (w *window) load(dst []byte, i int64) ([]byte, error) {
 		p.read.Store(true)
 	}
 	if p.data == nil {
+		w.meter.CountDiskRead()
 		dst = grow(dst[:0], int(min(p.step, p.length-i*p.step)))
 		return dst, p.waits.read(p.f, p.name, dst, i*p.step)
 	}
 	if w.run == nil {
 		w.run = rawBuffers.Get().(*rawReader)
 		w.run.reset(p.data, 0)
-		w.run.waits = p.waits
+		w.run.waits, w.run.meter = p.waits, w.meter
 	}
 	last := (min(w.until, p.length, i*p.step+mostRun) - 1) / p.step
 	if w.run.ahead = 0; last > i {
@@ -66,7 +67,7 @@ func (w *window) load(dst []byte, i int64) ([]byte, error) {
 
 // endRun returns the buffer of stored chunks to its pool. A large buffer is dropped, because every small read could come to hold one.
 func (w *window) endRun() {
-	if w.run.f = nil; cap(w.run.buf) <= scanAhead {
+	if w.run.f, w.run.meter = nil, nil; cap(w.run.buf) <= scanAhead {
 		rawBuffers.Put(w.run)
 	}
 	w.run = nil
@@ -95,7 +96,6 @@ func (w *window) page(i int64) (b []byte, mine bool, err error) {
 		w.before, w.latest = w.latest, heldPage{b, i}
 		return b, false, nil
 	}
-	w.meter.CountDiskRead()
 	if w.chunks.sparing = w.sparing; !w.sparing && p.cache.Wants(p.id, i, p.step) {
 		if b, err = w.load(nil, i); err == nil {
 			p.cache.PutPage(p.id, i, b)
@@ -118,6 +118,7 @@ type rawReader struct {
 	size  int64
 	ahead int64
 	waits *DiskWaits // nil if reads are not timed
+	meter *row.Meter // nil if reads are not counted
 	buf   []byte
 	base  int64
 }
@@ -129,6 +130,7 @@ func (r *rawReader) reset(df *dataFile, ahead int64) {
 // bytes returns n bytes from a position.
 func (r *rawReader) bytes(off int64, n int) ([]byte, error) {
 	if i := off - r.base; len(r.buf) == 0 || i < 0 || i+int64(n) > int64(len(r.buf)) {
+		r.meter.CountDiskRead()
 		want := max(int64(n), min(r.ahead, r.size-off))
 		r.buf, r.base = grow(r.buf[:0], int(want)), off
 		if err := r.waits.read(r.f, r.name, r.buf, off); err != nil {
@@ -276,17 +278,17 @@ func (w *window) move(pos, end int64) ([]byte, error) {
 
 // more appends the next part of the file.
 func (w *window) more(end int64) error {
-	w.meter.CountDiskRead()
 	at := w.base + int64(len(w.buf))
 	if df := w.p.data; df != nil {
 		if w.raw.f == nil {
 			w.raw.reset(df, w.ahead)
 		}
 		var err error
-		w.chunks.sparing = w.sparing || w.ahead > 0
+		w.chunks.sparing, w.raw.meter = w.sparing || w.ahead > 0, w.meter
 		w.buf, err = df.appendChunk(w.buf, int(at/w.p.step), &w.raw, &w.chunks, w.chance >= 1 || rand.Float64() < w.chance)
 		return err
 	}
+	w.meter.CountDiskRead()
 	n := len(w.buf)
 	w.buf = grow(w.buf, int(min(max(w.p.step, w.ahead, end-at), w.p.length-at)))
 	if err := readFull(w.p.f, w.p.name, w.buf[n:], at); err != nil {
