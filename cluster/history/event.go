@@ -8,6 +8,8 @@ type Event struct {
 	Text string    `json:"text"`
 	// Peer is the IP address of the other node that has gone down or come up.
 	Peer string `json:"peer,omitempty"`
+	// DroppedRole is the name of the role whose removal the event records.
+	DroppedRole string `json:"dropped_role,omitempty"`
 }
 
 // EventKind classifies events.

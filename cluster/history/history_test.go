@@ -48,7 +48,7 @@ func open(t *testing.T, fs vfs.FS, timeout string) *rig {
 func (r *rig) work(text string, seconds int) {
 	for range seconds {
 		time.Sleep(time.Second / 2)
-		e := r.o.Statements.Enter(statements.Hash([]byte(text)), 1, &statements.Info{Text: text, Kind: statements.Read})
+		e := r.o.Statements.Enter(statements.Hash([]byte(text)), 1, &statements.Info{Text: text, Role: "ann", Kind: statements.Read})
 		r.reads.Add(1)
 		e.Called(true)
 		e.Time(statements.Timing{At: time.Now().UnixMilli(), Took: time.Millisecond, Calls: 1})
@@ -229,5 +229,25 @@ func FuzzSample(f *testing.F) {
 		s.rows = d.rows(nil)
 		c.addSample(&s)
 		c.finish()
+	})
+}
+
+// TestNamesakeOfDroppedRole asks for a time that has ended before the viewer's name was dropped. The report must tell of the drop, and a
+// query since the drop must show nothing.
+func TestNamesakeOfDroppedRole(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		r, q := open(t, newDisk(), "1s"), Query{From: time.Now().UnixMilli(), Statements: 10, Viewer: statements.Viewer{Role: "ann"}}
+		r.work("a", 30)
+		q.To = time.Now().UnixMilli()
+		time.Sleep(30 * time.Hour)
+		r.Note(Event{Kind: Schema, DroppedRole: "ann"})
+		r.work("b", 30)
+		for _, want := range []int{1, 0} {
+			report, err := r.Read(t.Context(), q)
+			if err != nil || len(report.Statements) != want {
+				t.Fatalf("since %d: %+v, %v", q.Since, report, err)
+			}
+			q.Since = report.DroppedAt
+		}
 	})
 }

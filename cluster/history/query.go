@@ -28,6 +28,8 @@ type Query struct {
 	// Statements is the number of statements wanted.
 	Statements int               `json:"statements,omitempty"`
 	Viewer     statements.Viewer `json:"viewer"`
+	// Since hides the statements of all samples that have not begun after this time.
+	Since int64 `json:"since,omitempty"`
 }
 
 // Fit limits the range to what the history keeps. If "points" is positive, it also chooses a round step that gives at most about so many.
@@ -57,6 +59,8 @@ type Report struct {
 	Statements []statements.Row `json:"statements,omitempty"`
 	// Partial is true if the disk has not answered in time, so that the report has only what was in memory.
 	Partial bool `json:"partial,omitempty"`
+	// DroppedAt is the last time at which a role with the viewer's name was dropped, or 0. Earlier statements are another role's.
+	DroppedAt int64 `json:"dropped_at,omitempty"`
 }
 
 // Read answers a query. If the context ends before the files are read, the report is partial.
@@ -115,7 +119,11 @@ func (s *store) collect(q Query, now, until int64) *collector {
 			c.addSample(x)
 		}
 	})
-	s.events.scan(q.From, q.To, func(kind byte, body []byte) {
+	first, last := q.From, q.To
+	if q.Statements > 0 && !q.Viewer.All { // a role may have been dropped within the first sample, or at any later time
+		first, last = max(first-coarseStep, 0), max(last, now+1)
+	}
+	s.events.scan(first, last, func(kind byte, body []byte) {
 		if e := new(Event); kind == recordEvent && json.Unmarshal(body, e) == nil {
 			c.addEvent(*e)
 		}
@@ -160,7 +168,7 @@ func (c *collector) addSample(s *sample) {
 	if from, to := max(c.reached, q.From), min(s.from, q.To); c.reached != 0 && from < to {
 		c.Gaps = append(c.Gaps, [2]int64{from, to})
 	}
-	if c.reached = max(c.reached, s.to); q.Statements > 0 && s.belongs(q.From, q.To) {
+	if c.reached = max(c.reached, s.to); q.Statements > 0 && (q.Since == 0 || s.from > q.Since) && s.belongs(q.From, q.To) {
 		c.sum.Add(q.Viewer.Visible(slices.Clone(s.rows))...)
 	}
 	for i := max(s.from-q.From, 0) / max(q.Step, 1); i < int64(len(c.Covered)) && q.From+i*q.Step < s.to && s.from < s.to; i++ {
@@ -181,6 +189,9 @@ func (c *collector) addSample(s *sample) {
 }
 
 func (c *collector) addEvent(e Event) {
+	if v := c.q.Viewer; !v.All && v.Role != "" && e.DroppedRole == v.Role {
+		c.DroppedAt = max(c.DroppedAt, e.At)
+	}
 	if e.At >= c.q.From && e.At < c.q.To && (c.q.Viewer.All || e.Kind.OfHealth()) {
 		c.Events = append(c.Events, e)
 	}

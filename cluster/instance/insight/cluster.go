@@ -67,8 +67,12 @@ func (s *Service) TopQueries(ctx context.Context, a admin.QuerySelection, v stat
 		q = question{History: new(queryOf(a, v, 0))}
 		q.History.Statements = statements.Capacity
 	}
-	sum := statements.Sum{}
-	for _, n := range s.reports(ctx, q) {
+	sum, reports := statements.Sum{}, s.reports(ctx, q)
+	if at := lastDrop(reports); at > 0 && q.History != nil {
+		q.History.Since = at
+		reports = s.reports(ctx, q)
+	}
+	for _, n := range reports {
 		if n.Silence != "" {
 			top.Missing = append(top.Missing, n.Asked)
 		}
@@ -78,4 +82,14 @@ func (s *Service) TopQueries(ctx context.Context, a admin.QuerySelection, v stat
 	}
 	top.Statements = statements.Judge(sum.Top(min(cmp.Or(a.Top, len(sum)), len(sum))), s.o.Node.Schema())
 	return top, nil
+}
+
+// lastDrop returns when a role with the viewer's name was last dropped, or 0. A node that was down at that time does not know of it.
+func lastDrop(reports []NodePast) (at int64) {
+	for _, n := range reports {
+		if n.Report != nil {
+			at = max(at, n.DroppedAt)
+		}
+	}
+	return at
 }

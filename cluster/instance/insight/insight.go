@@ -124,6 +124,7 @@ func (s *Service) Answer(ctx context.Context, text string) (any, error) {
 		return ownProfile(ctx, *q.Profile), nil
 	case q.DroppedRole != "":
 		s.o.Statements.Forget(func(in *statements.Info) bool { return in.Role == q.DroppedRole })
+		s.Note(history.Event{Kind: history.Schema, Text: "The role " + q.DroppedRole + " was dropped", DroppedRole: q.DroppedRole})
 		return admin.Nothing{}, nil
 	}
 	return nil, cluster.ErrUnknownQuestion
