@@ -69,20 +69,25 @@ func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) (keep func(co
 		_, err := files[i].WriteAt(b, offset)
 		return err
 	})
-	if err != nil {
-		return nil, in.finish(w, names, files, err)
+	// Hundreds of received SSTables may wait for their sync, so they must hold no descriptors meanwhile.
+	for _, f := range files {
+		err = errors.Join(err, f.Close())
 	}
-	return func(ctx context.Context) error { return in.finish(w, names, files, ctx.Err()) }, nil
+	if err != nil {
+		return nil, in.finish(w, names, err)
+	}
+	return func(ctx context.Context) error { return in.finish(w, names, ctx.Err()) }, nil
 }
 
-// finish closes the files of an SSTable. It removes them if err is not nil.
-func (in *Incoming) finish(w manifest.Written, names []string, files []vfs.File, err error) error {
+// finish syncs the files of an SSTable. It removes them if err is not nil.
+func (in *Incoming) finish(w manifest.Written, names []string, err error) error {
 	tr, st := in.service, in.store
-	for _, f := range files {
-		if err == nil {
+	for i := 0; i < len(names) && err == nil; i++ {
+		var f vfs.File
+		if f, err = tr.root.FS.Open(path.Join(st.Dir, w.Descriptor.File(names[i]))); err == nil {
 			err = f.Sync()
+			err = errors.Join(err, f.Close())
 		}
-		err = errors.Join(err, f.Close())
 	}
 	if err == nil && len(names) > 0 {
 		err = errors.Join(sstable.AddChecksums(tr.root.FS, st.Dir, w.Descriptor), sstable.WriteTOC(tr.root.FS, st.Dir, w.Descriptor, names), tr.root.FS.SyncDir(st.Dir))
