@@ -163,7 +163,16 @@ func (f *Folder) SetAside(d sstable.Descriptor, follows string) error {
 		f.root.Background.Log.Error("An SSTable of an index is damaged. The index is built again", slog.String("sstable", path.Join(f.Dir, d.String())))
 		return nil
 	}
-	fsys, to := f.root.FS, path.Join(f.Dir, damagedDir)
+	if err := f.linkInto(damagedDir, d); err != nil {
+		return err
+	}
+	f.root.Background.Log.Error("A damaged SSTable is set aside. "+follows, slog.String("sstable", d.String()), slog.String("folder", path.Join(f.Dir, damagedDir)))
+	return nil
+}
+
+// linkInto durably hard-links the files of an SSTable into a subfolder.
+func (f *Folder) linkInto(subfolder string, d sstable.Descriptor) error {
+	fsys, to := f.root.FS, path.Join(f.Dir, subfolder)
 	names, err := fsys.List(f.Dir)
 	if err != nil {
 		return err
@@ -179,7 +188,6 @@ func (f *Folder) SetAside(d sstable.Descriptor, follows string) error {
 			return err
 		}
 	}
-	f.root.Background.Log.Error("A damaged SSTable is set aside. "+follows, slog.String("sstable", d.String()), slog.String("folder", to))
 	return errors.Join(fsys.SyncDir(to), fsys.SyncDir(f.Dir))
 }
 

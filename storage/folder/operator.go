@@ -133,6 +133,16 @@ func (f *Folder) isBroughtBack(d sstable.Descriptor, retired int64) bool {
 	return err == nil && info.ModTime.UnixNano() != retired && info.ModTime.After(f.root.ended) && !info.ModTime.After(time.Now())
 }
 
+// doubtfulDir is the subfolder of a table's folder for obsolete SSTables that may be an operator's copies. The engine never reads or
+// deletes them.
+const doubtfulDir = "doubtful"
+
+// mayBeCopy reports whether an SSTable that the manifest lists as removed may have been copied back from a snapshot.
+func (f *Folder) mayBeCopy(d sstable.Descriptor) bool {
+	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
+	return err == nil && info.Handled
+}
+
 // isForeign reports whether an SSTable's statistics lack this node's host id. It is called for SSTables that the manifest lists as
 // unfinished. An operator may have copied an SSTable from another node under the same name, and the host id reveals that.
 func (f *Folder) isForeign(d sstable.Descriptor) bool {

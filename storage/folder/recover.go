@@ -25,8 +25,8 @@ type Findings struct {
 	Replaced []string
 	// Overwritten lists the live SSTables whose files now have a different content.
 	Overwritten []string
-	// Doubtful names the deleted SSTables that were complete. Each was either left over by a crash or copied there by an operator with its
-	// old file times, and a start cannot distinguish the two.
+	// Doubtful names the SSTables that were set aside. Each was either left over by a crash or copied in by an operator with its old file
+	// times, and a start cannot distinguish the two.
 	Doubtful []string
 }
 
@@ -131,12 +131,18 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 			f.root.Manifest.Forget(f.ID, d)
 			continue
 		}
-		if _, complete := slices.BinarySearch(names, d.File(sstable.CompTOC)); complete && !begun && !f.OfIndex {
-			if spare && replaced && len(t.Live) > 0 {
-				spared = append(spared, d)
+		if _, complete := slices.BinarySearch(names, d.File(sstable.CompTOC)); complete && !begun && !f.OfIndex && spare && replaced && len(t.Live) > 0 {
+			spared = append(spared, d)
+			continue
+		}
+		if !begun && !f.OfIndex && f.mayBeCopy(d) {
+			// A full disk must not stop the start. The files then stay where they are, and the manifest still lists them as removed.
+			if err := f.linkInto(doubtfulDir, d); err != nil {
+				f.root.Background.Report(err, "setting aside of "+path.Join(f.Dir, d.String()))
+				delete(here, d)
 				continue
 			}
-			stats.Doubtful = append(stats.Doubtful, path.Join(f.Dir, d.String()))
+			stats.Doubtful = append(stats.Doubtful, path.Join(f.Dir, doubtfulDir, d.String()))
 		}
 		if here[d] {
 			if err := RemoveSSTables(f.root.FS, f.Dir, d); err != nil {

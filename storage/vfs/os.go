@@ -61,7 +61,7 @@ func (OS) Stat(name string) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
-	info := Info{Dir: st.IsDir(), ModTime: st.ModTime(), identity: st}
+	info := Info{Dir: st.IsDir(), ModTime: st.ModTime(), Handled: !changeTime(st).Equal(st.ModTime()), identity: st}
 	if !info.Dir {
 		info.Size = st.Size()
 	}

@@ -79,6 +79,8 @@ type Info struct {
 	ModTime time.Time
 	// Stale is set by a file system that encrypts. It says that the file is not stored as a new file would be: with another key, or without one.
 	Stale bool
+	// Handled is true if the file may have been linked, moved or given another time since its last write, as by "cp -p".
+	Handled bool
 
 	// identity lets Same recognise the file under another name. It is nil if the file system gives a file only one path.
 	identity fs.FileInfo
