@@ -44,3 +44,8 @@ func (d *dataDisks) rememberStandIns() error {
 	}
 	return disks.RememberLabels(d.plain, d.opts.Dir, d.opts.Disks.More)
 }
+
+// mounted implements storage.Hooks.Mounted. It ignores the directories that the node has given up.
+func (d *dataDisks) mounted() bool {
+	return sliceutil.All(d.Dirs(), func(dir string) bool { return exists(d.plain, path.Join(dir, format.Name)) })
+}

@@ -79,9 +79,14 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 	n.events = &tableevents.Log{
 		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
 	}
-	engine.SetHooks(n.Tables.engineHooks(engine))
+	hooks := n.Tables.engineHooks(engine)
+	hooks.Pin, hooks.Delayed, n.Repairs.pins.Save = n.Repairs.pin, n.Repairs.delayed, n.events.SavePins
+	engine.SetHooks(hooks)
 	if stats, err = n.replay(engine, last); err == nil {
 		err = n.disks.rememberStandIns()
+	}
+	if err == nil && (o.Restored || len(stats.Replaced)+len(stats.Overwritten) > 0) {
+		err = n.Repairs.distrust(engine.Tables()...)
 	}
 	if err != nil {
 		return nil, stats, errors.Join(err, engine.Close())
@@ -143,7 +148,7 @@ func (n *Node) install(engine *storage.Engine, local *replica.Replica, last *man
 	n.engine, n.replica = engine, local
 	n.transactions.assemble()
 	n.Feeds.start()
-	n.Members.data, n.Refills.filler = n.Members.newMoverData(n.Refills.checkNoGaps), n.Refills.newFiller()
+	n.Members.data, n.Refills.filler = n.Members.newMoverData(n.Refills.checkNoGaps), n.Refills.newFiller(n.Repairs.refilled)
 	n.opened.Store(engine)
 	err = n.loadSystemTables()
 	n.following.Unlock()
@@ -242,7 +247,7 @@ func (n *Node) loadSystemTables() error {
 	// The timestamps in these tables come from the node's own counter, so the counter must be advanced past them. The clock's state file
 	// is not enough: snapshots do not include it, and it may be lost.
 	n.clock.Pass(max(n.engine.MaxTimestamp(paxosID), n.engine.MaxTimestamp(schema.TableID("system", "batches"))))
-	load := func() error { return errors.Join(n.Views.loadViews(), n.events.Load(n.life), n.Repairs.loadRepaired()) }
+	load := func() error { return errors.Join(n.Views.loadViews(), n.Repairs.load()) }
 	for err := load(); err != nil; err = load() {
 		if !slices.ContainsFunc(n.engine.Damaged(), func(t *schema.Table) bool { return t.Keyspace == "system" }) {
 			return err
@@ -261,7 +266,8 @@ func (n *Node) logReplay(stats *storage.Stats) {
 		log.Info("Removed SSTables that were obsolete or unfinished when the node stopped", slog.Int("sstables", stats.Removed))
 	}
 	if len(stats.Doubtful) > 0 {
-		log.Info("Some of those were complete. If you have copied them back with their old file times, copy them again and run nodetool refresh",
+		log.Warn("Obsolete SSTables are set aside, because they may be copies from a snapshot. If you have copied them in, load them with "+
+			"nodetool import. Otherwise delete them",
 			slog.Any("sstables", stats.Doubtful))
 	}
 	if stats.LogLost {

@@ -64,6 +64,9 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	n.Schemas.buildIndexes(old, next.Schema)
 	n.Views.buildViews(next.Schema)
 	n.Gossiper.gossipSchema()
+	for _, id := range gone {
+		n.Repairs.pins.Forget(id)
+	}
 	if len(drops) > 0 {
 		n.Repairs.ledger.Forget(next.Schema.ByID.Has)
 	}

@@ -35,13 +35,13 @@ func newRefillService(n *core, members *membership) *refillService {
 }
 
 // newFiller creates the refill.Filler, which fetches the rows that this node has lost.
-func (rf *refillService) newFiller() *refill.Filler {
+func (rf *refillService) newFiller(refilled func(*schema.Table) error) *refill.Filler {
 	return refill.NewFiller(refill.Options{
 		Gaps: rf.gaps, Self: rf.self.ID, Engine: rf.engine, Coordinator: rf.coord, Alive: rf.alive, Rejoin: rf.rejoin, Log: rf.opts.Log,
 		Placement: rf.placementOf,
 		Lost:      func(x *ring.Node) bool { return rf.metadata().IsLost(x.ID) },
 		Others:    func() refill.Others { return &peerEvents{core: rf.core} },
-		Pruning:   rf.beforePruning, NeedsConsent: rf.needsConsent,
+		Pruning:   rf.beforePruning, NeedsConsent: rf.needsConsent, Refilled: refilled,
 	})
 }
 

@@ -35,7 +35,8 @@ type repairService struct {
 	*core
 	proxy    *proxy
 	repairs  repairs
-	ledger   *autorepair.Ledger       // set before the engine opens
+	ledger   *autorepair.Ledger // set before the engine opens
+	pins     autorepair.Pins
 	schedule atomic.Pointer[schedule] // nil without peers or with auto_repair off
 }
 

@@ -61,7 +61,7 @@ func (rs *repairService) openSchedule() error {
 	}
 	l := loop.New(nil, newRandom())
 	s := &schedule{loop: l, Scheduler: autorepair.New(l, autorepair.Options{
-		Parts: rs.ownedRepairRanges, Ready: rs.partReady, Log: rs.opts.Log,
+		Parts: rs.ownedRepairRanges, Ready: rs.partReady, Trusted: rs.clock.Trusted, Log: rs.opts.Log,
 		Repair: func(ctx context.Context, p autorepair.Part, late bool, done func(error)) {
 			rs.background.Go(func() {
 				err := rs.repairPart(ctx, p, late)
@@ -117,7 +117,7 @@ func (rs *repairService) lastRepairs() map[autorepair.Part]time.Time {
 	out := map[autorepair.Part]time.Time{}
 	for p := range rs.ownedRepairRanges() {
 		for i, t := range tablesOfPart(rs.Schema(), p) {
-			if at, _ := rs.ledger.Times(t.ID, token.Union(rs.opts.Partitioner, p.Range)); i == 0 || at.Before(out[p]) {
+			if at := rs.events.RepairedAt(t.ID, token.Union(rs.opts.Partitioner, p.Range)); i == 0 || at.Before(out[p]) {
 				out[p] = at
 			}
 		}

@@ -5,11 +5,15 @@ import (
 	"context"
 	"encoding/json"
 	"hash/crc32"
+	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/arrivals"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // A scheduled repair compares only the data that have changed since the previous scheduled repair. It first asks each replica for its
@@ -29,6 +33,7 @@ type baselines map[schema.UUID]arrivals.Baseline
 // the constant "beginning".
 func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]byte, error) {
 	out := baselines{}
+	rs.openRepair(note)
 	for _, id := range note.Tables {
 		t := rs.Schema().ByID.At(id)
 		if t == nil || len(note.Ranges) != 1 {
@@ -57,18 +62,36 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 			return
 		}
 	}
-	c.since = map[schema.UUID]int64{}
+	c.since, c.backdated = map[schema.UUID]int64{}, map[schema.UUID][]coordinator.Part{}
 	due := c.begun.Add(-fullAfter(cmp.Or(c.rs.opts.Peers.FullRepairInterval, DefaultFullRepair), c.ranges[0]))
 	for _, t := range c.tables {
 		if since := changedSince(t, all, due, c.begun); since > 0 {
-			c.since[t.ID] = since
+			c.since[t.ID], c.backdated[t.ID] = since, c.backdatedIn(t, all)
 		}
 	}
 }
 
-// changedSince returns the lowest timestamp at which the replicas of a table can differ. It returns 0 if all data must be compared. That
-// is the case, for example, if the last full comparison began no later than the time "due", and so is too old. It is also the case if that
-// comparison is dated after "now".
+// backdatedIn returns a part to repair for each token at which a replica has received a write with an unusually old timestamp.
+func (c *repairCommand) backdatedIn(t *schema.Table, all []baselines) []coordinator.Part {
+	var tokens []token.Token
+	since := int64(arrivals.Nothing)
+	for _, of := range all {
+		b := of[t.ID]
+		tokens, since = append(tokens, b.Arrived().Backdated...), min(since, b.Oldest)
+		// A baseline does not show whether a backdated tombstone can be purged already. For the two kinds of tables, see changedSince.
+		if b.Arrived().Local != row.NoLocal || t.Counter || t.IsStrict() {
+			since = 0
+		}
+	}
+	slices.SortFunc(tokens, token.Token.Compare)
+	return sliceutil.Map(slices.Compact(tokens), func(at token.Token) coordinator.Part {
+		return coordinator.Part{Table: t, Token: &at, Since: since, Among: c.among}
+	})
+}
+
+// changedSince returns the lowest timestamp at which the replicas of a table can differ, except in the parts that backdatedIn returns. It
+// returns 0 if all data must be compared. That is the case, for example, if the last full comparison began no later than the time "due",
+// and so is too old. It is also the case if that comparison is dated after "now".
 func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 	since := int64(arrivals.Nothing)
 	for _, of := range all {
@@ -76,7 +99,7 @@ func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 		if !ok || b.Round != all[0][t.ID].Round || !b.Full.After(due) || b.Full.After(now) {
 			return 0
 		}
-		since = min(since, b.Oldest)
+		since = min(since, b.Arrived().Timestamp)
 	}
 	// For two kinds of tables, comparing only the new cells is not enough. A counter's value also includes its older shards. In some
 	// materialized views (see IsStrict), a row is visible only together with its row marker, which may be older than its cells.

@@ -41,6 +41,10 @@ type repairCommand struct {
 	// This map has an entry for each table in which only recent changes are compared. The key is the table id, and the value is the lowest
 	// timestamp that is compared.
 	since map[schema.UUID]int64
+	// backdated lists, for the tables in the map "since", the single tokens at which older data are compared too.
+	backdated map[schema.UUID][]coordinator.Part
+	// allData is true if a replica cannot vouch for its repaired SSTables, so that even an incremental repair must compare them.
+	allData bool
 }
 
 // begin runs the command and reports its result.
@@ -108,7 +112,7 @@ func (c *repairCommand) only() request.RepairState {
 	switch {
 	case c.o.Validate:
 		return request.Repaired
-	case c.o.Full:
+	case c.o.Full, c.allData:
 		return request.AllData
 	}
 	return request.Unrepaired
@@ -221,8 +225,7 @@ func (c *repairCommand) carryOut(ctx context.Context, before *state, local []tok
 	var tally coordinator.Tally
 	if err == nil {
 		defer c.leave()
-		err = c.runSessions(ctx, sessions, &tally)
-		c.conclude(ctx, sessions, before, err == nil)
+		err = c.conclude(ctx, sessions, before, c.runSessions(ctx, sessions, &tally))
 	}
 	if ctx.Err() != nil && c.rs.life.Err() == nil {
 		err = errors.New("it was cancelled")

@@ -36,6 +36,8 @@ const (
 	// The state "beginning" opens a scheduled repair. The replica answers with the lowest write timestamp that it has received since the
 	// previous repair (see the type "baselines"). Cassandra has no such state.
 	beginning int32 = 100
+	// The state "opening" opens any other repair. The replica answers with the result of openRepair as JSON. Older versions ignore it.
+	opening int32 = 101
 )
 
 // pendingFor is how long a replica waits for the end of an incremental repair. The limit is needed because the repair's coordinator may
@@ -68,9 +70,12 @@ func (rs *repairService) serveRepairNote(q *messaging.Request, reply func([]byte
 	}
 	rs.awaitEpoch(q.Epoch, q.Deadline, func() {
 		rs.workers.Go(func() {
-			if note.State == beginning {
+			switch note.State {
+			case beginning:
 				reply(rs.beginRound(rs.life, note))
-			} else {
+			case opening:
+				reply(json.Marshal(rs.openRepair(note)))
+			default:
 				reply(nil, rs.takeRepairNote(rs.life, note))
 			}
 		})
@@ -80,7 +85,7 @@ func (rs *repairService) serveRepairNote(q *messaging.Request, reply func([]byte
 func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (err error) {
 	if note.State == syncing {
 		rs.fetchBallots(ctx)
-		return rs.engine.Sync()
+		return errors.Join(rs.engine.Sync(), rs.engine.CheckFiles(note.Tables...))
 	}
 	if note.State == preparing {
 		if err := unlessDropped(rs.engine.Flush(ctx, note.Tables...)); err != nil {
@@ -113,6 +118,7 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 			return err
 		}
 		rs.ledger.Record(id, done)
+		err = errors.Join(err, rs.pins.Finish(id, note.ID, ranges, rs.shared(t)))
 		full := note.Begun
 		if slices.Contains(note.Changed, id) {
 			full = time.Time{}
@@ -294,17 +300,23 @@ func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, stat
 
 // conclude reports the outcome of the repair to the replicas. The parameter "before" is an earlier state of the cluster. If data have
 // moved between nodes since that state, the repair counts as failed. A new replica may then have copied a range before the range was
-// repaired.
-func (c *repairCommand) conclude(ctx context.Context, sessions []*repairSession, before *state, succeeded bool) {
+// repaired. The parameter "failure" is the error of the comparison, and the result is the error of the whole repair.
+func (c *repairCommand) conclude(ctx context.Context, sessions []*repairSession, before *state, failure error) error {
 	state := abandoned
 	// First, all replicas sync to disk the tombstones that the repair has copied. No replica may purge a tombstone before all replicas
 	// have that tombstone on disk.
-	if succeeded && c.notify(ctx, sessions, syncing) == nil && !c.rs.movedSince(before.meta) {
-		state = finalized
+	if failure == nil {
+		failure = c.notify(ctx, sessions, syncing)
 	}
-	if err := c.notify(ctx, sessions, state); err != nil && ctx.Err() == nil && succeeded {
+	if failure == nil && !c.rs.movedSince(before.meta) {
+		state = finalized
+	} else if failure == nil && c.run.scheduled {
+		failure = errors.New("the ring has changed during the repair")
+	}
+	if err := c.notify(ctx, sessions, state); err != nil && ctx.Err() == nil && failure == nil {
 		c.rs.opts.Log.Warn("A replica has not recorded a repair, so it keeps its tombstones until the next one", slog.Any("reason", err))
 	}
+	return failure
 }
 
 // RepairSummary implements admin.Repairer.
@@ -372,6 +384,9 @@ func (rs *repairService) newLedger() *autorepair.Ledger {
 
 func (rs *repairService) purgeLimit(t *schema.Table) (from int64, shared bool) {
 	from, shared = rs.ledger.PurgeLimit(t, rs.state.Load().placements.Of(t.Keyspace))
+	if from != math.MaxInt64 { // the table's tombstones wait for repairs
+		from = min(from, rs.pins.Limit(t.ID))
+	}
 	if m := &rs.metadata().Migration; m.Moves(t.Keyspace) && m.Phase != metadata.Mirroring {
 		// No tombstone is purged during a migration. The rows that a tombstone hides may still arrive from the origin cluster.
 		from = 0

@@ -39,13 +39,15 @@ type repairJob struct {
 
 // runSessions runs the sessions of a repair. It handles many sessions at a time, so that they share their network round trips.
 func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSession, tally *coordinator.Tally) error {
+	if c.run.scheduled {
+		c.findChanges(ctx, sessions)
+	} else {
+		c.open(ctx, sessions)
+	}
 	if !c.o.Full {
 		if err := c.notify(ctx, sessions, preparing); err != nil {
 			return err
 		}
-	}
-	if c.run.scheduled {
-		c.findChanges(ctx, sessions)
 	}
 	finished := 0
 	for left := sessions; len(left) > 0; {
@@ -73,12 +75,15 @@ func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, ta
 	for _, s := range sessions {
 		ranges := token.Union(c.rs.opts.Partitioner, s.ranges...)
 		for _, t := range c.tables {
-			j := &repairJob{session: s, table: t, open: len(ranges)}
+			j := &repairJob{session: s, table: t, open: len(ranges) + len(c.backdated[t.ID])}
 			for _, r := range ranges {
 				what.Parts, jobOf = append(what.Parts, coordinator.Part{Table: t, Range: r, Since: c.since[t.ID], Among: c.among}), append(jobOf, j)
 			}
+			for _, part := range c.backdated[t.ID] { // a scheduled repair has only one session
+				what.Parts, jobOf = append(what.Parts, part), append(jobOf, j)
+			}
 			jobs = append(jobs, j)
-			open[s] += len(ranges)
+			open[s] += j.open
 		}
 		if open[s] == 0 {
 			finished(s)

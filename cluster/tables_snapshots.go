@@ -45,6 +45,7 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 		}
 	}}
 	h.Losing, h.Replicated = ops.refills.salvager.losing, ops.refills.salvager.replicated
+	h.Mounted = ops.disks.mounted
 	h.Admit = func(t *schema.Table) error {
 		return cmp.Or(refuseImport(ops.metadata(), t.Keyspace), ops.members.refuseWhileMoving(t))
 	}

@@ -44,7 +44,7 @@ func (e *Engine) Apply(ms []request.Mutation) (Commit, error) { return e.write(m
 // keeps in reserve. A row whose key would be too long in a view is left out of that view. The call still fails while the node can write
 // nothing.
 func (e *Engine) ApplyDecided(ms []request.Mutation) (Commit, error) {
-	return e.write(ms, decidedWrite)
+	return e.writePinned(ms, e.hooks.Load().Delayed)
 }
 
 // Check returns an error if Apply would refuse the mutations regardless of the stored data. That happens if the mutations are too large,
@@ -242,12 +242,13 @@ func (o *Options) tooLarge(ms []request.Mutation, size int) error {
 		ms[0].Table.Keyspace, keys)
 }
 
-// applyMakingRoom calls ApplyDecided. If the write is refused as overloaded, it flushes all tables and tries once more.
+// applyMakingRoom applies a decided write of any age. If the write is refused as overloaded, it flushes all tables and tries once more.
 func (e *Engine) applyMakingRoom(ctx context.Context, ms []request.Mutation) error {
-	_, err := e.ApplyDecided(ms)
+	always := func(*schema.Table, int64) bool { return true }
+	_, err := e.writePinned(ms, always)
 	if full, ok := errors.AsType[*cql.Error](err); ok && full.Code == cql.CodeOverloaded {
 		if err = e.Flush(ctx); err == nil {
-			_, err = e.ApplyDecided(ms)
+			_, err = e.writePinned(ms, always)
 		}
 	}
 	return err

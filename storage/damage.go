@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"slices"
 
@@ -70,7 +71,7 @@ func (e *Engine) Salvage(ctx context.Context, id schema.UUID) error {
 	}
 	bad := e.compactions.Damaged()
 	if hasTable(bad, id) {
-		if _, err := e.compactions.Salvage(ctx, id); err != nil {
+		if err := e.salvageStore(ctx, st); err != nil {
 			return err
 		}
 	}
@@ -81,12 +82,61 @@ func (e *Engine) Salvage(ctx context.Context, id schema.UUID) error {
 			if err := errors.Join(e.tables.NoteBuilt(indexes[i:i+1], false), e.fillIndex(ctx, id, x.Definition.Name, true)); err != nil {
 				return err
 			}
-			if _, err := e.compactions.Salvage(ctx, entries); err != nil {
+			if err := e.salvageStore(ctx, table.StoreOf(x)); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// CheckFiles returns an error if an SSTable of the given tables lacks a file, and reports that SSTable as damaged. It reads no file.
+func (e *Engine) CheckFiles(tables ...schema.UUID) (err error) {
+	for _, id := range tables {
+		if st := e.tables.Get(id); st != nil {
+			incomplete, failed := st.CheckFiles()
+			if len(incomplete) > 0 {
+				failed = fmt.Errorf("a file of the SSTable %s is missing", path.Join(st.Dir, incomplete[0]))
+			}
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+// salvageStore scrubs the damaged SSTables of a store. That even saves a deleted file which is still open. If a missing file makes the
+// scrub fail, the SSTable is given up, provided that its rows can be fetched or indexed again.
+func (e *Engine) salvageStore(ctx context.Context, st *table.Store) error {
+	_, err := e.compactions.Salvage(ctx, st.ID)
+	h := e.hooks.Load()
+	if !errors.Is(err, fs.ErrNotExist) || h.Mounted == nil || !h.Mounted() {
+		return err
+	}
+	// The whole folder may be missing.
+	if err := errors.Join(e.opts.FS.MkdirAll(st.Dir), e.opts.FS.SyncDir(path.Dir(st.Dir))); err != nil {
+		return err
+	}
+	if !st.OfIndex && (h.Replicated == nil || !h.Replicated(st.Schema())) {
+		return err
+	}
+	incomplete, err := st.CheckFiles()
+	if err != nil {
+		return err
+	}
+	err = st.EachFile(func(f *table.File) error {
+		name := f.Descriptor().String()
+		if !slices.Contains(incomplete, name) {
+			return nil
+		}
+		if err := errors.Join(st.SetAside(f.Descriptor(), "One of its files is missing"), e.losing(st, Loss{Ranges: wholeRing})); err != nil {
+			return err
+		}
+		return e.tables.Exchange(st, []string{name}, nil, nil)
+	})
+	if err == nil {
+		_, err = e.compactions.Salvage(ctx, st.ID)
+	}
+	return err
 }
 
 // salvaging implements compaction.Options.Salvaging.

@@ -166,11 +166,11 @@ func (e *Engine) assemble() {
 				e.compactions.Notify(st.ID)
 				e.indexer.Check(st)
 			},
-			Flushed: e.flushedHook, Freed: e.relieved, Due: e.kick, Damaged: o.Damaged,
+			Adopting: e.adopting, Flushed: e.flushedHook, Freed: e.relieved, Due: e.kick, Damaged: o.Damaged,
 		},
 	})
 	e.notices = newNotices(e)
-	e.arrivals = arrivals.New(e.tables, o.Partitioner)
+	e.arrivals = arrivals.New(e.tables, o.Partitioner, e.compactions)
 	e.indexer = indexing.New(e.tables, e.bg, indexing.Options{Partitioner: o.Partitioner, MemtableSpace: o.MemtableSpace, Ready: e.ready.Load})
 	e.reader = reading.New(e.tables, e.indexer, &e.samplers, reading.Options{
 		Partitioner: o.Partitioner, Tombstones: o.Tombstones, Guardrails: o.Guardrails, Log: o.Log, Memory: o.Memory,

@@ -26,6 +26,12 @@ type Hooks struct {
 	// Bringing is called before SSTables from an import or a restore are added to a table. The engine syncs the commit log after the hook
 	// returns, so the hook's own writes are durable before the SSTables are added.
 	Bringing func(table *schema.Table)
+	// Pin is called before tombstones arrive that may be older than the table's last repair, and the returned function is called once they
+	// are readable. The tombstones from the time "from" on, in Unix seconds, must then stay until a later repair. The time 0 also says that
+	// an incremental repair would overlook the new data. The hook may write, and its writes become durable no later than the tombstones.
+	Pin func(table *schema.Table, from int64) (arrived func(), err error)
+	// Delayed reports whether a decided write, such as a hint, needs a call of Pin with the given time.
+	Delayed func(table *schema.Table, from int64) bool
 	// Admit returns an error if a table must not import data at the node's start. That data is what an operator has put in place
 	// beforehand: SSTables in the table's folder, or archived commit log segments.
 	Admit func(table *schema.Table) error
@@ -34,6 +40,8 @@ type Hooks struct {
 	// Replicated reports whether other nodes have all rows of a table. If they do, the node may start without a damaged SSTable of that
 	// table.
 	Replicated func(table *schema.Table) bool
+	// Mounted reports whether all data directories are in their places. If one is not, its missing files may come back.
+	Mounted func() bool
 	// FlushBeforeDiscard reports whether to flush a table before Discard.
 	FlushBeforeDiscard func(table *schema.Table, dropped bool) bool
 }

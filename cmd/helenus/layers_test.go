@@ -158,7 +158,7 @@ var allowedImports = map[string]string{
 	"storage/reading": "cql cql/guardrail internal/latency cql/schema cql/token storage/answer storage/attached storage/compaction " +
 		"storage/internal/index storage/internal/indexing storage/internal/interval storage/internal/rowcache storage/manifest " +
 		"storage/merge storage/request storage/row storage/sampler storage/sstable storage/table internal/redact",
-	"storage/arrivals": "cql/schema cql/token storage/compaction storage/table storage/vfs",
+	"storage/arrivals": "cql/schema cql/token storage/compaction storage/row storage/table storage/vfs",
 	"storage/internal/indexing": "cql/schema cql/token storage/attached storage/compaction storage/internal/background storage/request storage/row " +
 		"storage/sstable storage/table",
 	"storage/internal/tabletest": "cql/schema cql/token cql/types storage/folder storage/internal/background storage/manifest storage/request storage/row " +

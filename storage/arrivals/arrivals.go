@@ -1,9 +1,10 @@
 // Package arrivals tracks which data has reached a table since each token range was last repaired, so that the next scheduled repair
 // compares only that data. The main type is Tracker.
 //
-// For each range, the tracker keeps one number: the lowest timestamp among the data that has arrived since the last repair round began.
+// For each range, the tracker keeps the lowest timestamp among the data that has arrived since the last repair round began.
 // Data with lower timestamps was here before that round, so all replicas have it. What counts is when data arrives, and not what its
-// timestamp says. So a hint, an import or a write with an old timestamp simply lowers the number.
+// timestamp says. So a hint, an import or a write with an old timestamp simply lowers the number. If only a few partitions have got
+// old writes, the tracker lists them, so that the round can compare them apart from the others.
 //
 // The tracker is not on the write path. It looks at the memtables and at the list of SSTables. An SSTable counts as newly arrived unless
 // the tracker already knows it or a compaction has written it. If a known SSTable is gone and no compaction has replaced it, rows may be
@@ -11,6 +12,7 @@
 package arrivals
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -19,7 +21,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
@@ -32,16 +36,49 @@ type Baseline struct {
 	// Round identifies the last scheduled repair round of the range. Baselines of several replicas can be combined only if they name the
 	// same round.
 	Round schema.UUID `json:"round"`
-	// Oldest is the lowest timestamp of the data that have arrived since the round began, in any range of the table.
+	// Oldest is the lowest timestamp of the data that have arrived since the round began.
 	Oldest int64 `json:"oldest"`
+	// Ages describes the same data more exactly. It is nil in the baselines of older versions, and is replaced rather than changed.
+	Ages *row.Ages `json:"ages,omitempty"`
 	// Full is the start time of the last repair round that compared all data of the range.
 	Full time.Time `json:"full"`
 }
+
+// maxBackdated limits the partitions that one baseline lists as backdated.
+const maxBackdated = 256
+
+// Arrived returns the ages of the data that have arrived since the round began.
+func (b *Baseline) Arrived() row.Ages {
+	if b.Ages != nil {
+		return *b.Ages
+	}
+	return row.Ages{Timestamp: b.Oldest, Local: row.NoLocal, Purgeable: row.NoLocal}
+}
+
+// add records the arrival of some data. The parameter "exact" describes the same data as "all", but may single out partitions.
+func (b *Baseline) add(all, exact row.Ages) {
+	next := b.Arrived()
+	backdated := slices.Concat(next.Backdated, sliceutil.Filter(exact.Backdated, b.Range.Contains))
+	slices.SortFunc(backdated, token.Token.Compare)
+	if backdated = slices.Compact(backdated); len(backdated) > maxBackdated {
+		backdated, exact = next.Backdated, all
+	}
+	b.Oldest = min(b.Oldest, all.Timestamp)
+	b.Ages = &row.Ages{
+		Backdated: backdated, Timestamp: min(next.Timestamp, exact.Timestamp),
+		Local: min(next.Local, exact.Local), Purgeable: min(next.Purgeable, exact.Purgeable),
+	}
+}
+
+// mayPurge reports whether a cutoff allows the purge of a tombstone that has arrived since the round began. Another replica may still have
+// the rows which that tombstone deletes. Those rows are old, so only a comparison of all data would find them.
+func (b *Baseline) mayPurge(c compaction.Cutoff) bool { return b.Ages != nil && c.Reaches(b.Ages) }
 
 // Tracker holds the baselines of all tables of an engine. It is safe for concurrent use.
 type Tracker struct {
 	tables      *table.Set
 	partitioner token.Partitioner
+	compactions *compaction.Manager // nil for an in-memory engine
 
 	mu      sync.Mutex // guards records and all that they hold
 	records map[schema.UUID]*record
@@ -62,8 +99,8 @@ type record struct {
 }
 
 // New returns a tracker that knows no table.
-func New(tables *table.Set, p token.Partitioner) *Tracker {
-	return &Tracker{tables: tables, partitioner: p, records: map[schema.UUID]*record{}}
+func New(tables *table.Set, p token.Partitioner, compactions *compaction.Manager) *Tracker {
+	return &Tracker{tables: tables, partitioner: p, compactions: compactions, records: map[schema.UUID]*record{}}
 }
 
 // Begin starts a repair round for a token range of a table. It returns the range's baseline from the previous round; ok is false if there
@@ -77,16 +114,16 @@ func (t *Tracker) Begin(ctx context.Context, id schema.UUID, r token.Range, roun
 	if holdsBack(st, stale) {
 		_ = t.tables.Flush(ctx, []*table.Store{st}) // a failure is logged, and only makes the next round read more
 	}
+	// The reads of the round leave out the tombstones that can be purged, and the round takes some time.
+	cutoff := t.compactions.Cutoff(st.Schema(), stale)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for id, rec := range t.records {
-		if rec.store.Gone() {
-			delete(t.records, id)
-		}
+	if st.Gone() {
+		return Baseline{}, false
 	}
 	rec := t.observeLocked(st)
 	rec.begun = append(outside(rec.begun, r), Baseline{Range: r, Round: round, Oldest: Nothing})
-	if i := slices.IndexFunc(rec.settled, func(b Baseline) bool { return b.Range == r }); i >= 0 {
+	if i := slices.IndexFunc(rec.settled, func(b Baseline) bool { return b.Range == r && !b.mayPurge(cutoff) }); i >= 0 {
 		return rec.settled[i], true
 	}
 	return Baseline{}, false
@@ -104,6 +141,10 @@ func holdsBack(st *table.Store, stale time.Duration) bool {
 	defer v.Release()
 	if v.Mem.Clean() || time.Since(v.Mem.Born) < stale {
 		return false
+	}
+	// Every round would also compare backdated partitions again, and would compare all data once a tombstone is old enough to be purged.
+	if ages := v.Mem.Ages(); ages.Local != row.NoLocal || len(ages.Backdated) > 0 {
+		return true
 	}
 	var size int64
 	for i, oldest := 0, v.Mem.MinTimestamp(); i < len(v.SSTables) && v.SSTables[i].MaxTimestamp() >= oldest; i++ {
@@ -138,7 +179,7 @@ func outside(list []Baseline, r token.Range) []Baseline {
 	return slices.DeleteFunc(list, func(b Baseline) bool { return b.Range.Contains(r.End) || r.Contains(b.Range.End) })
 }
 
-// Forget drops the baselines of a table that has lost rows.
+// Forget drops the baselines of a table that has lost rows or was dropped.
 func (t *Tracker) Forget(id schema.UUID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -148,6 +189,8 @@ func (t *Tracker) Forget(id schema.UUID) {
 // observeLocked updates the baselines with all data that a store holds now, and returns the tracker's record for that store.
 func (t *Tracker) observeLocked(st *table.Store) *record {
 	truncations := st.Truncations()
+	// The memtables are taken before the SSTables, so that a flush in between hides no data.
+	v := st.Current()
 	moment := table.Compactable{Store: st}.Acquire()
 	defer moment.Release()
 	rec := t.records[st.ID]
@@ -155,7 +198,12 @@ func (t *Tracker) observeLocked(st *table.Store) *record {
 		rec = &record{store: st, truncations: truncations, known: map[string]bool{}}
 		t.records[st.ID] = rec
 	}
-	rec.lower(moment.MemtableMin())
+	for i := range 1 + len(v.Frozen) {
+		if m := v.Memtable(i); !m.Empty() {
+			exact, all := m.Ages(), m.Stats()
+			rec.add(all.Ages(), exact, func(token.Range) bool { return true })
+		}
+	}
 	for _, l := range moment.Tables() {
 		rec.account(l.Table)
 	}
@@ -183,15 +231,18 @@ func (rec *record) misses(live []compaction.Live) bool {
 func (rec *record) account(x *compaction.Table) {
 	if _, known := rec.known[x.ID]; !known {
 		rec.known[x.ID] = true
-		rec.lower(x.MinTimestamp)
+		all := x.Stats().Ages()
+		rec.add(all, *cmp.Or(x.Flushed, &all), x.Meets)
 	}
 }
 
-// lower records the arrival of data with the given timestamp. It lowers Baseline.Oldest in every baseline where that field is higher.
-func (rec *record) lower(timestamp int64) {
+// add calls Baseline.add for each baseline whose range the new data may meet.
+func (rec *record) add(all, exact row.Ages, meets func(token.Range) bool) {
 	for _, list := range [...][]Baseline{rec.settled, rec.begun} {
 		for i := range list {
-			list[i].Oldest = min(list[i].Oldest, timestamp)
+			if meets(list[i].Range) {
+				list[i].add(all, exact)
+			}
 		}
 	}
 }
@@ -231,13 +282,13 @@ func (t *Tracker) Replacing(id schema.UUID, task *compaction.Task, removed []*co
 	}
 }
 
-// dropLosing forgets the repair baselines of the token ranges in which a cleanup or scrub task may drop rows. The next repair then
-// compares all data of these ranges.
+// dropLosing forgets the repair baselines of the token ranges in which a task may drop data that no round has compared. A cleanup or a
+// scrub may drop any rows, and other tasks may purge tombstones. The next repair then compares all data of these ranges.
 func (rec *record) dropLosing(task *compaction.Task, p token.Partitioner) {
-	if task.Kind != compaction.Cleanup && task.Kind != compaction.Scrub {
-		return
-	}
+	dropsRows := task.Kind == compaction.Cleanup || task.Kind == compaction.Scrub
 	kept := token.Union(p, task.Ranges...) // a scrub has no ranges, so it may drop rows anywhere
-	loses := func(b Baseline) bool { return len(token.Union(p, b.Range).Without(kept)) > 0 }
+	loses := func(b Baseline) bool {
+		return b.mayPurge(task.Cutoff) || dropsRows && len(token.Union(p, b.Range).Without(kept)) > 0
+	}
 	rec.settled, rec.begun = slices.DeleteFunc(rec.settled, loses), slices.DeleteFunc(rec.begun, loses)
 }

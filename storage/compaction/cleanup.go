@@ -139,7 +139,7 @@ func keptOf(l Live, ranges []token.Range) (all, none bool) {
 	if err != nil || l.First.Token == p.Min() {
 		return false, false
 	}
-	share, err := l.Reader.Share(slices.DeleteFunc(token.Union(p, ranges...), func(r token.Range) bool { return !meetsRange(l.Table, r) }))
+	share, err := l.Reader.Share(slices.DeleteFunc(token.Union(p, ranges...), func(r token.Range) bool { return !l.Meets(r) }))
 	return err == nil && share == 1, err == nil && share == 0
 }
 

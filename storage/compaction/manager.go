@@ -227,6 +227,12 @@ func (m *Manager) grace(t *schema.Table) merge.Purger {
 	return m.opts.PurgeLimit.Purger(t, m.purgeTime(t))
 }
 
+// Cutoff says which tombstones of a table can be purged after the given time has passed, unless a repair ends meanwhile.
+func (m *Manager) Cutoff(t *schema.Table, after time.Duration) Cutoff {
+	p := m.opts.PurgeLimit.Purger(t, m.now().Add(after).Unix())
+	return Cutoff{p.Now, p.GCBefore}
+}
+
 // lapse returns the rule by which a table's expired data may be purged by age alone, without waiting for a repair.
 func (m *Manager) lapse(t *schema.Table) merge.Lapse {
 	if m.opts.LongestTTL == nil {

@@ -138,7 +138,7 @@ func (m *Manager) open(s Store, t *Task) (inputs []Live, expired []*Table, relea
 	if inputs, err = find(moment, t.Inputs); err != nil {
 		return nil, nil, nil, err
 	}
-	return inputs, stillExpired(moment, t, m.grace(s.Schema())), moment.Keep(inputs), nil
+	return inputs, stillExpired(moment, t, t.purging(m.grace(s.Schema()))), moment.Keep(inputs), nil
 }
 
 // find looks up the task's inputs among the live SSTables in a state of the store. It fails if an input is missing or unreadable.
@@ -297,7 +297,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 
 // purger returns the purge rules of a task.
 func (m *Manager) purger(t *Task, table *schema.Table, inputs []*Table, b *purgeBounds) merge.Purger {
-	p := m.grace(table)
+	p := t.purging(m.grace(table))
 	p.IgnoreGrace, p.Overlap, p.Lapse = t.IgnoreGrace, b.of, m.lapse(table)
 	if p.OnlyRepaired = t.AllRepaired; t.AllRepaired {
 		p.OldestUnrepaired = math.MinInt64

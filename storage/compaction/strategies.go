@@ -113,7 +113,7 @@ func (s *Strategies) Range(v *Inventory, ranges []token.Range) []*Task {
 	ids := map[string]bool{}
 	for _, t := range v.Tables {
 		for _, r := range ranges {
-			if meetsRange(t, r) {
+			if t.Meets(r) {
 				ids[t.ID] = true
 			}
 		}
@@ -121,8 +121,8 @@ func (s *Strategies) Range(v *Inventory, ranges []token.Range) []*Task {
 	return s.UserDefined(v, ids)
 }
 
-// meetsRange reports whether t may have keys in r.
-func meetsRange(t *Table, r token.Range) bool {
+// Meets reports whether t may have keys in r.
+func (t *Table) Meets(r token.Range) bool {
 	if r.Contains(t.First.Token) || r.Contains(t.Last.Token) {
 		return true
 	}

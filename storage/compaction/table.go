@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -64,6 +65,18 @@ type Table struct {
 	Suspect bool
 	// Outdated is true if the SSTable would get another format version if it were rewritten now.
 	Outdated bool
+	// Flushed, unless nil, holds the ages of the memtable from which the SSTable was written.
+	Flushed *row.Ages
+}
+
+// Stats returns the bounds of the SSTable's timestamps, deletion times and TTLs.
+func (t *Table) Stats() *row.Stats {
+	s := row.NoStats
+	s.MinTimestamp, s.MaxTimestamp, s.MinLocal = t.MinTimestamp, t.MaxTimestamp, t.MinLocal
+	if t.MaxTTL > 0 {
+		s.MinTTL, s.MaxTTL = 1, t.MaxTTL
+	}
+	return &s
 }
 
 // Describe fills in the fields known from statistics. The caller sets ID, Size, CreationMs, First and Last.

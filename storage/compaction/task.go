@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // Kind is the purpose of a task. Source: org.apache.cassandra.db.compaction.OperationType.
@@ -120,8 +121,26 @@ type Task struct {
 	// goes to unrepaired SSTables.
 	RepairedAt int64
 
+	// Cutoff says which tombstones the task may have purged. It is set while the task runs.
+	Cutoff Cutoff
 	// This field counts the damaged partitions that a scrub dropped. It is set while the task runs.
 	lost int
+}
+
+// Cutoff holds two times in Unix seconds. Data can be purged if they have expired by Now, and count as deleted before GCBefore.
+type Cutoff struct{ Now, GCBefore int64 }
+
+// Reaches reports whether some data of the given ages can be purged.
+func (c Cutoff) Reaches(a *row.Ages) bool { return a.Local <= c.Now && a.Purgeable < c.GCBefore }
+
+// purging records in Task.Cutoff that the task purges by the rules p, and returns p.
+func (t *Task) purging(p merge.Purger) merge.Purger {
+	if t.IgnoreGrace != nil {
+		t.Cutoff = Cutoff{row.NoLocal, row.NoLocal}
+	} else if !t.NoPurge {
+		t.Cutoff = Cutoff{max(t.Cutoff.Now, p.Now), max(t.Cutoff.GCBefore, p.GCBefore)}
+	}
+	return p
 }
 
 // Inventory is the input of a strategy's decision. The strategy does not change it.

@@ -50,7 +50,7 @@ func Timeless(t *schema.Table) int64 {
 	if t.Options.GCGraceSeconds == 0 {
 		return 0
 	}
-	return 1 << 53
+	return row.Timeless
 }
 
 // Holds reports whether HoldBelow may delay the purge of a tombstone whose timestamp lies in the given range.

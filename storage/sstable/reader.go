@@ -399,9 +399,9 @@ func (r *Reader) without(err error) error {
 	return nil
 }
 
-// note marks the SSTable as suspect if err reports corruption, and returns err.
+// note marks the SSTable as suspect if err reports corruption or a missing file, and returns err.
 func (r *Reader) note(err error) error {
-	if err != nil && errors.Is(err, ErrCorrupt) && !r.suspect.Swap(true) && r.damaged != nil {
+	if err != nil && (errors.Is(err, ErrCorrupt) || r.opened && isMissing(err)) && !r.suspect.Swap(true) && r.damaged != nil {
 		r.damaged(fmt.Errorf("%s: %w", r.dir, err))
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/internal/invariant"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -40,6 +41,18 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 	if err := ts.saveTTL(st); err != nil {
 		return err
 	}
+	adopted := len(removed) == 0 && len(added) > 0
+	if adopted && ts.opts.Adopting != nil {
+		done, err := ts.opts.Adopting(st, sliceutil.Map(files, func(f *File) *compaction.Table {
+			t := *f.described()
+			t.RepairedAt = f.RepairedAt()
+			return &t
+		}))
+		if err != nil {
+			return err
+		}
+		defer done()
+	}
 	st.publishing.Lock()
 	defer st.publishing.Unlock()
 	if st.gone.Load() {
@@ -60,7 +73,6 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 		ed = ed.Remove(st.ID, d)
 	}
 	ed = append(ed, enlisted...)
-	adopted := len(removed) == 0 && len(added) > 0
 	if adopted {
 		for _, s := range st.Current().IndexStores() {
 			ed = ed.Built(s.ID, false)

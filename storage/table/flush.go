@@ -254,6 +254,9 @@ func (ts *Set) writeMemory(st *Store, m *Memtable) (*File, error) {
 	}
 	f, err := ts.openTable(st, manifest.Written{Descriptor: d})
 	if err == nil {
+		if ages := m.Ages(); len(ages.Backdated) > 0 {
+			f.described().Flushed = &ages
+		}
 		ts.opts.Opened(f, false)
 	}
 	return f, err

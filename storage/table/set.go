@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/immutable"
 	"github.com/helenusdb/helenus/internal/percore"
+	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/internal/cache"
@@ -56,12 +57,14 @@ type Options struct {
 	Events
 }
 
-// Events holds the callbacks through which a Set reports changes to the engine. Only the callback Damaged may be nil. A callback must not
+// Events holds the callbacks through which a Set reports changes to the engine. Only Damaged and Adopting may be nil. A callback must not
 // change the Set.
 type Events struct {
 	// Opened is called for a new SSTable before it becomes live. The parameter "graphs" is true if the SSTable replaces one that has a
 	// graph for vector search.
 	Opened func(f *File, graphs bool)
+	// Adopting is called before imported or streamed SSTables become live, and the returned function is called afterwards.
+	Adopting func(*Store, []*compaction.Table) (done func(), err error)
 	// Flushed is called with the SSTable that has replaced a memtable.
 	Flushed func(*File)
 	// Changed is called each time a store's set of live SSTables has changed.

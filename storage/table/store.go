@@ -243,3 +243,22 @@ func (st *Store) Missing() (names []string) {
 	}
 	return names
 }
+
+// CheckFiles returns the names of the live SSTables that lack a necessary file, and marks those SSTables as damaged.
+func (st *Store) CheckFiles() (incomplete []string, err error) {
+	v := st.Acquire()
+	defer v.Release()
+	if len(v.SSTables) == 0 {
+		return nil, nil
+	}
+	names, err := st.set.root.FS.List(st.Dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for _, f := range v.Files() {
+		if f.reader.CheckPresent(names) != nil {
+			incomplete = append(incomplete, f.name)
+		}
+	}
+	return incomplete, nil
+}

@@ -34,7 +34,7 @@ type Part struct {
 	Range    token.Range
 }
 
-// Options connect a Scheduler to its node. All fields must be set. The functions are called on the Env's goroutine.
+// Options connect a Scheduler to its node. All fields but Trusted must be set. The functions are called on the Env's goroutine.
 type Options struct {
 	// Parts returns the units of repair that this node is responsible for, each with its repair interval. The result is empty while token
 	// ranges are moving, and in a single-node cluster.
@@ -44,7 +44,9 @@ type Options struct {
 	// Repair starts to repair a Part. It later calls "done" with the result, on the Env's goroutine. The repair slows down in favor of
 	// client traffic, unless the parameter "late" is true.
 	Repair func(ctx context.Context, p Part, late bool, done func(error))
-	Log    *slog.Logger
+	// Trusted returns the node's best guess of the true time.
+	Trusted func() time.Time
+	Log     *slog.Logger
 }
 
 // State is the repair status of one Part, which is a token range of some tables.
@@ -73,10 +75,12 @@ type Scheduler struct {
 	begun map[time.Duration]time.Time
 	// This is the time at which the scheduler's current pause ends. The scheduler pauses after each frequent repair, which is a repair
 	// whose interval is below shortInterval. The pause holds back only other frequent repairs.
-	rested  time.Time
-	running *part
-	cancel  context.CancelFunc
-	stop    func() // cancels the timer of the next Look
+	rested time.Time
+	// compared and trusted are the times of the Env and of Options.Trusted at the last call of catchUp.
+	compared, trusted time.Time
+	running           *part
+	cancel            context.CancelFunc
+	stop              func() // cancels the timer of the next Look
 }
 
 // part is a Part that this node owns.
@@ -104,7 +108,34 @@ func New(env Env, o Options, known map[Part]time.Time, paused bool) *Scheduler {
 	if known == nil {
 		known = map[Part]time.Time{}
 	}
-	return &Scheduler{env: env, opts: o, known: known, paused: paused, parts: map[Part]*part{}, begun: map[time.Duration]time.Time{}, stop: func() {}}
+	s := &Scheduler{env: env, opts: o, known: known, paused: paused, parts: map[Part]*part{}, begun: map[time.Duration]time.Time{}, stop: func() {}}
+	s.catchUp()
+	return s
+}
+
+// catchUp ages all repairs by the time that has passed unseen by the Env's monotonic clock. That happens when the machine is suspended,
+// and when a node that has started alone learns from its peers how long it was off.
+func (s *Scheduler) catchUp() {
+	if s.opts.Trusted == nil {
+		return
+	}
+	now, trusted := s.env.Now(), s.opts.Trusted()
+	unseen, first := trusted.Sub(s.trusted)-now.Sub(s.compared), s.compared.IsZero()
+	if s.compared, s.trusted = now, trusted; first || unseen < 2*leastLook {
+		return
+	}
+	aged := func(at time.Time) time.Time {
+		if at.IsZero() {
+			return at
+		}
+		return now.Add(at.Sub(now) - unseen)
+	}
+	for key, at := range s.known {
+		s.known[key] = aged(at)
+	}
+	for _, p := range s.parts {
+		p.Last, p.Due, p.since, p.again = aged(p.Last), aged(p.Due), aged(p.since), aged(p.again)
+	}
 }
 
 // Start schedules the first call of Look, after a short random delay.
@@ -124,12 +155,14 @@ func (s *Scheduler) Paused() bool { return s.paused }
 
 // States returns the status of each part, the most urgent first.
 func (s *Scheduler) States() []State {
+	s.catchUp()
 	return sliceutil.Map(s.sorted(), func(p *part) State { return p.State })
 }
 
 // Look starts the next repair that is due. It cancels the running repair if this node is no longer responsible for the Part that is being
 // repaired. Call Look after a metadata change. Look also runs periodically.
 func (s *Scheduler) Look() {
+	s.catchUp()
 	now := s.env.Now()
 	least := s.take(s.opts.Parts(), now)
 	switch {
@@ -160,7 +193,9 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 			}
 		}
 	}
+	used := map[time.Duration]bool{}
 	for key, every := range parts {
+		used[every] = true
 		if least == 0 || every < least {
 			least = every
 		}
@@ -177,6 +212,11 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 		if p.Last.IsZero() {
 			p.Due = p.since.Add(every / 4)
 		}
+	}
+	// Forget dropped keyspaces, former ranges and former intervals. The map "parts" is empty while ranges move.
+	if len(parts) > 0 {
+		clear(s.known)
+		maps.DeleteFunc(s.begun, func(every time.Duration, _ time.Time) bool { return !used[every] })
 	}
 	return least
 }

@@ -57,6 +57,8 @@ type Repair struct {
 	// source is an optional replica that has all the rows that this node needs. It is used only by a repair that writes to this node
 	// alone. The source's rows are copied without a comparison, if they fit into one answer.
 	source *ring.Node
+	// shadowed, unless nil, makes the repair include the tombstones that can be purged, and write only to the partitions with these keys.
+	shadowed map[string]bool
 	// hasty makes the repair fail at the first timeout, without retrying.
 	hasty bool
 	// heard is an optional callback that gets the latency of each answer.
@@ -95,8 +97,8 @@ var errGrown = errors.New("a partition grows faster than it can be compared")
 var ErrTruncating = errors.New("the table is being truncated")
 
 // Repair repairs a range of a table in pieces of a few thousand rows. For each piece it compares the replicas' hashes, sends each replica
-// what it lacks, and waits for the acknowledgements. Tombstones older than gc_grace_seconds are ignored. During a move, pending replicas
-// receive the repaired rows too.
+// what it lacks, and waits for the acknowledgements. Tombstones older than gc_grace_seconds are ignored, unless they delete a row that
+// another replica has. During a move, pending replicas receive the repaired rows too.
 //
 // Source: org.apache.cassandra.repair.RepairJob. Unlike in Cassandra, the depth of the hash trees adapts to the data.
 func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
@@ -111,14 +113,20 @@ func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 		more, err := r.next()
 		switch {
 		case err == nil && !more:
-			return r.rest()
+			if err := r.rest(); err != nil {
+				return err
+			}
+			return r.unshadow()
 		case err == nil:
 			try, r.rows = 0, usual
 			r.Tally.Pieces.Add(1)
 			if r.Reached != nil && !r.left.Start.Open {
 				r.Reached(r.left.Start.Token)
 			}
-			if err := r.rest(); err != nil {
+			if err = r.rest(); err == nil && r.within == nil {
+				err = r.unshadow()
+			}
+			if err != nil {
 				return err
 			}
 		case ctx.Err() != nil:
@@ -183,6 +191,8 @@ type repair struct {
 	begun time.Time
 	// waited is how long the current step has waited for other nodes.
 	waited time.Duration
+	// old lists the partitions in which the repair has copied rows that are older than gc_grace_seconds (see unshadow).
+	old []request.KeyBound
 	// copied is set once the repair has tried to copy the rows from Repair.source.
 	copied bool
 
@@ -208,6 +218,9 @@ func (r *repair) next() (more bool, err error) {
 		}
 	}
 	rd := &request.Read{Table: r.Table, Now: r.c.trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only, Since: r.Since}
+	if r.shadowed != nil {
+		rd.Now = beforeAnyPurge(r.Table)
+	}
 	// This flag becomes true if the range being compared reaches the end of the repair's range.
 	last := false
 	if r.within != nil {
@@ -364,7 +377,7 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 		if err != nil {
 			return err
 		}
-		lacks[i] = answer.Diff(r.layout, merged, theirs, nil, false)
+		lacks[i] = r.watchOld(rd, answer.Diff(r.layout, merged, theirs, nil, false))
 	}
 	defer r.c.Depart().Add(-1)
 	if r.c.truncating(r.Table.ID, r.begun) {

@@ -44,11 +44,21 @@ type Sweep struct {
 type Part struct {
 	Table *schema.Table
 	Range token.Range
+	// Token, unless nil, replaces Range by a single token.
+	Token *token.Token
 	// Since is a write timestamp. If it is positive, the repair covers only data with this timestamp or a higher one. It must not be set
 	// if a replica runs an older version.
 	Since int64
 	// Among is a function that selects the replicas that take part. If it is nil, all replicas take part.
 	Among func(replicas []*ring.Node) ([]*ring.Node, error)
+}
+
+func (p *Part) keys() request.KeyRange {
+	if p.Token == nil {
+		return request.Between(p.Range)
+	}
+	at := request.KeyBound{Token: *p.Token, Inclusive: true}
+	return request.KeyRange{Start: at, End: at}
 }
 
 const (
@@ -149,7 +159,7 @@ func (s *sweep) plan() (groups []*surveyGroup) {
 			threads[part.Table.ID] = len(threads) % s.window.threads
 		}
 		s.open[i]++
-		r := repair{p: s.c.placed(part.Table), left: request.Between(part.Range)}
+		r := repair{p: s.c.placed(part.Table), left: part.keys()}
 		for last := r.p == nil; !last; {
 			x := stretch{part: i, placement: r.p}
 			var nodes []*ring.Node

@@ -33,7 +33,7 @@ type Others interface {
 // for the replica.
 type Purged func(token.Token) int64
 
-// Options connect a Filler to its node. All must be set.
+// Options connect a Filler to its node. All but Refilled must be set.
 type Options struct {
 	Gaps        *Gaps
 	Self        schema.UUID
@@ -55,7 +55,9 @@ type Options struct {
 	// Pruning is called before the Filler removes deleted rows from a table. Such rows survive here because this node has lost their
 	// tombstones, and the other replicas have already purged those tombstones.
 	Pruning func(ctx context.Context, t *schema.Table) error
-	Log     *slog.Logger
+	// Refilled is called before a table serves ranges again in which it had lost rows. It may be nil.
+	Refilled func(*schema.Table) error
+	Log      *slog.Logger
 }
 
 // saveEvery is how often the Filler saves its progress while it fetches a large range of lost rows.
@@ -348,6 +350,11 @@ func (w *filling) each(p *ring.Placement, f func(r token.Range, sources []*ring.
 func (w *filling) save() error {
 	if len(w.done) == 0 {
 		return nil
+	}
+	if w.table != nil && w.Refilled != nil {
+		if err := w.Refilled(w.table); err != nil {
+			return err
+		}
 	}
 	if err := w.Engine.Sync(); err != nil {
 		return err

@@ -168,6 +168,20 @@ func (g *Log) noteValue(kind Kind, value []byte, isNews func(Records, schema.UUI
 	return err
 }
 
+// remove deletes a table's records of the given kinds.
+func (g *Log) remove(table schema.UUID, kinds ...Kind) (err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	next := maps.Clone(g.Records())
+	for _, kind := range kinds {
+		if next[kind].Has(table) {
+			next[kind], err = next[kind].Without(table), errors.Join(err, g.store(kind, table, nil))
+		}
+	}
+	g.known.Store(&next)
+	return err
+}
+
 // store writes the value of one record to system.local. A nil value deletes the record.
 func (g *Log) store(kind Kind, table schema.UUID, value []byte) error {
 	var b request.Builder
@@ -214,6 +228,12 @@ func (g *Log) Truncations(s *schema.Snapshot) map[schema.UUID][]byte {
 // Recall adds a repair to the records in memory, without writing it to system.local. It is meant for repairs that older versions have
 // already stored in another place.
 func (g *Log) Recall(table schema.UUID, r autorepair.Repaired) { g.repairs.Record(table, r) }
+
+// RepairedAt returns the time since which all the given ranges of a table have been repaired, or the zero time.
+func (g *Log) RepairedAt(table schema.UUID, ranges token.Ranges) time.Time {
+	oldest, _ := g.repairs.Times(table, ranges)
+	return oldest
+}
 
 // EmptiedAt returns the time of a table's last truncation or drop, in the unit of Mark. It returns 0 if there was none.
 func (g *Log) EmptiedAt(table schema.UUID) int64 { return g.Records().EmptiedAt(table) }

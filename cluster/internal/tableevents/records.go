@@ -48,6 +48,8 @@ const (
 	BallotsFetched Kind = "ballots fetched"
 	// repaired is the kind that holds a table's repairs, as the JSON of a []autorepair.Repaired.
 	repaired Kind = "repaired"
+	// pinned is the kind that says which tombstones of a table wait for a further repair, as the JSON of a []autorepair.Pin.
+	pinned Kind = "pinned"
 )
 
 // Drop records that a table was removed from the schema. A restore can create a table with the same id again, and the new table must get

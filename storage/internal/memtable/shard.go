@@ -43,6 +43,7 @@ type shard struct {
 	rangeBytes int64
 	// stats covers everything that was ever written to the shard.
 	stats      row.Stats
+	ages       ages
 	operations int64 // number of changes written
 	// folder merges row versions. Only writers use it.
 	folder folder
@@ -196,6 +197,9 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	newest := m.Stats.MinTimestamp > earlier
 	p.latest = max(p.latest, m.Stats.MaxTimestamp)
 	s.stats.Add(&m.Stats)
+	if m.Stats.MinTimestamp < s.ages.others {
+		s.ages.lower(m.Token, m.Stats.MinTimestamp)
+	}
 	var passed uint64 // the greatest prefix of the mutation's rows so far
 	c := m.Changes()
 	for first := true; c.Next(); first = false {

@@ -10,6 +10,7 @@ import (
 	"math/bits"
 	"runtime"
 	"sync/atomic"
+	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -39,8 +40,9 @@ func New(t *schema.Table) *Table { return NewFor(t, 0) }
 func NewFor(t *schema.Table, bytes int64) *Table {
 	n := bits.Len(uint(min(int64(shardsPerCPU*runtime.GOMAXPROCS(0)), max(fewShards, bytes/bytesPerShard)) - 1))
 	m := &Table{shards: make([]shard, 1<<n), shift: uint(64 - n)}
+	empty := newAges(time.Now())
 	for i := range m.shards {
-		m.shards[i].stats = row.NoStats
+		m.shards[i].stats, m.shards[i].ages = row.NoStats, empty
 	}
 	m.SetSchema(t)
 	return m

@@ -1,0 +1,27 @@
+package main
+
+const (
+	pins     = "cluster/internal/autorepair/pins.go"
+	pinning  = "cluster/repair_pins.go"
+	arrivals = "storage/arrivals/arrivals.go"
+	nodes    = "./cluster"
+	months   = "TestRepairedIsTrue"
+)
+
+// repairBugs break the rules that decide which data count as repaired.
+var repairBugs = []bug{
+	{"repaired: imported tombstones are not pinned", "storage/pins.go", "if pin == nil || from == row.NoLocal {", "if pin == nil || from > 0 {", nodes, months},
+	{"repaired: a late hint's tombstone is not pinned", pinning, "return age > int64(", "return age < 0 && age > int64(", nodes, months},
+	{"repaired: a repair that began before the arrival ends a pin", pins, "if slices.Contains(pin.repairs, repair) {", "if pin != nil {", nodes, months},
+	{"repaired: the repair of one range ends a pin", pins, "pin.Ranges.Within(shared).Without(repaired)", "nil", nodes, months},
+	{"repaired: no repair ends a pin", pins, "if pin.arriving == 0 {", "if pin.arriving < 0 {", nodes, months},
+	{"repaired: a restart forgets the pins", pinning, "rs.pins.Load(rs.events.Pins())", "rs.pins.Load(nil)", nodes, months},
+	{"repaired: refilled data count as repaired", pinning, "\treturn rs.distrust(t)\n", "\treturn nil\n", nodes, months},
+	{"repaired: an incremental repair trusts imported SSTables", "cluster/repair_command.go", "case c.o.Full, c.allData:", "case c.o.Full:", nodes, months},
+	{"repaired: backdated partitions are not compared", "cluster/repair_changes.go", "since, c.backdatedIn(t, all)", "since, nil", nodes, months},
+	{"repaired: a baseline outlives the grace of a new tombstone", arrivals, "!b.mayPurge(cutoff)", "cutoff.Now > 0", nodes, months},
+	{"repaired: a baseline outlives the purge of a new tombstone", arrivals, "b.mayPurge(task.Cutoff) || ", "", nodes, months},
+	{"repaired: a hidden tombstone deletes a copied row on one replica", coordinator + "shadowed.go", "old && hasValues {", "old && hasValues && m == nil {", nodes, months},
+	{"repaired: a repair overlooks a missing file", "storage/sstable/missing.go", "name); !found {", "name); !found && r.Suspect() {", nodes, months},
+	{"repaired: the time of being off does not count", "cluster/repair_auto.go", "Trusted: rs.clock.Trusted,", "", nodes, "TestTimeOffCounts"},
+}
