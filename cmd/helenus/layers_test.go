@@ -15,7 +15,7 @@ const module = "github.com/helenusdb/helenus"
 
 // importedAnywhere lists the helpers that every package may import.
 const importedAnywhere = "cql/tuning internal/backoff internal/dialer internal/immutable internal/invariant internal/longlock " +
-	"internal/cost internal/fair internal/percore internal/ram internal/sliceutil internal/wake"
+	"internal/cost internal/fair internal/percore internal/pulse internal/ram internal/sliceutil internal/wake"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
 var allowedImports = map[string]string{
@@ -238,6 +238,7 @@ var allowedImports = map[string]string{
 	"internal/testutil/simulator":    "internal/harness cluster/messaging storage/vfs",
 	"internal/testutil/spareport":    "",
 	"internal/textfile":              "",
+	"internal/pulse":                 "",
 	"internal/wake":                  "",
 	"internal/workers":               "",
 }
