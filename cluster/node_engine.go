@@ -78,6 +78,7 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 	}
 	n.events = &tableevents.Log{
 		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
+		Exists: func(id schema.UUID) bool { return n.Schema().ByID.Has(id) },
 	}
 	hooks := n.Tables.engineHooks(engine)
 	hooks.Pin, hooks.Delayed, n.Repairs.pins.Save = n.Repairs.pin, n.Repairs.delayed, n.events.SavePins

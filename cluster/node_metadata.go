@@ -64,12 +64,7 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	n.Schemas.buildIndexes(old, next.Schema)
 	n.Views.buildViews(next.Schema)
 	n.Gossiper.gossipSchema()
-	for _, id := range gone {
-		n.Repairs.pins.Forget(id)
-	}
-	if len(drops) > 0 {
-		n.Repairs.ledger.Forget(next.Schema.ByID.Has)
-	}
+	n.forgetTables(gone, next.Schema)
 	n.Clients.checkNodeEvents()
 	if m := n.Members.moves.Load(); m != nil {
 		m.loop.Post(m.Look)
@@ -83,6 +78,24 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		for _, f := range n.listeners {
 			f(e)
 		}
+	}
+}
+
+// forgetTables releases what the node's parts keep about dropped tables. Each part that has state by table id must be named here, or a
+// node that creates and drops tables grows forever. The engine releases its own state when it gets the new schema.
+func (n *Node) forgetTables(dropped []schema.UUID, s *schema.Snapshot) {
+	for _, id := range dropped {
+		if s.ByID.Has(id) { // a new table has taken over the id
+			continue
+		}
+		n.Proxy.times.tables.Delete(id)
+		n.coord.ForgetTable(id)
+		n.Views.forgetDropped(id)
+		n.Repairs.pins.Forget(id)
+		n.events.Forget(id)
+	}
+	if len(dropped) > 0 {
+		n.Repairs.ledger.Forget(s.ByID.Has)
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
-	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/snapshot"
@@ -45,7 +45,7 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 		}
 	}}
 	h.Losing, h.Replicated = ops.refills.salvager.losing, ops.refills.salvager.replicated
-	h.Mounted = ops.disks.mounted
+	h.Mounted, h.HasPeers = ops.disks.mounted, ops.HasPeers
 	h.Admit = func(t *schema.Table) error {
 		return cmp.Or(refuseImport(ops.metadata(), t.Keyspace), ops.members.refuseWhileMoving(t))
 	}
@@ -149,7 +149,7 @@ const expireEvery = time.Minute
 
 // expireSnapshots removes expired snapshots until the node ends.
 func (ops *tableOps) expireSnapshots() {
-	for backoff.Sleep(ops.life, expireEvery) == nil {
+	for pulse.Sleep(ops.life, expireEvery) == nil {
 		if err := ops.engine.Snapshots().Clear(func(s *snapshot.Snapshot) bool { return !s.Expires.IsZero() && ops.clock.Earliest().After(s.Expires) }); err != nil {
 			ops.opts.Log.Error("Removal of expired snapshots", slog.String("error", err.Error()))
 		}

@@ -99,6 +99,13 @@ func (vb *viewBuilder) voidView(e *storage.Engine, id schema.UUID) {
 	vb.noteView(e, id, false)
 }
 
+// forgetDropped releases the count of a dropped view.
+func (vb *viewBuilder) forgetDropped(id schema.UUID) {
+	vb.noting.Lock()
+	defer vb.noting.Unlock()
+	delete(vb.voided, id)
+}
+
 // forgetViews handles views that were created after the given schema epoch with the id of an earlier view. It marks each such view as not
 // built. Call it before the engine gets the new schema, because a restart after that point would no longer notice the reused id.
 func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch uint64) {

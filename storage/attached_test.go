@@ -342,7 +342,7 @@ func TestIndexesGiveWhatFilteringGives(t *testing.T) {
 			// By the real clock, a compaction between two reads would remove what has not expired for them.
 			options.Compaction.Now = func() time.Time { return time.Unix(1_000_000, 0) }
 			e, _ := mustOpen(t, "/d", options, w.table)
-			inMemory, _ := mustOpen(t, "", Options{}, w.table)
+			inMemory, _ := mustOpen(t, "", Options{Compaction: options.Compaction}, w.table)
 			twin, reads := newIndexedWorld(t, seed), 0
 			for i := range stepsOfSeed {
 				for world, engine := range map[*indexedWorld]*Engine{w: e, twin: inMemory} {

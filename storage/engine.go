@@ -95,6 +95,7 @@ type Engine struct {
 	taking      atomic.Bool   // writes are accepted: from the end of Replay until Drain
 	viewed      atomic.Bool   // some table is a materialized view
 	replayed    atomic.Uint64 // the last replayed sequence number during Replay, else 0
+	exchanges   atomic.Uint64 // counts the changes of the live SSTables
 	columnIndex atomic.Int64  // column_index_size, in bytes
 	router      atomic.Pointer[ViewRouter]
 	hooks       atomic.Pointer[Hooks]
@@ -114,6 +115,8 @@ type Engine struct {
 	generation uint64
 	// This set holds the tables that have data on this node but are missing from the schema. Such tables have no store.
 	waiting map[schema.UUID]bool
+	// dropped lists the dropped tables and indexes that still have an entry in the manifest.
+	dropped []schema.UUID
 	listed  table.Definitions // the tables of the last SetSchema
 }
 
@@ -163,6 +166,7 @@ func (e *Engine) assemble() {
 		Events: table.Events{
 			Opened: func(f *table.File, graphs bool) { e.indexer.Prepare(f, graphs) },
 			Changed: func(st *table.Store) {
+				e.exchanges.Add(1)
 				e.compactions.Notify(st.ID)
 				e.indexer.Check(st)
 			},

@@ -61,3 +61,11 @@ func (e *Engine) flushUnlogged() error {
 	}
 	return e.tables.Flush(context.Background(), []*table.Store{st})
 }
+
+// Writes returns a number that grows with each write, import and stream. It is 0 for an in-memory engine.
+func (e *Engine) Writes() uint64 {
+	if e.log == nil {
+		return 0
+	}
+	return e.log.LastSequence() + e.exchanges.Load()
+}

@@ -40,6 +40,8 @@ type Hooks struct {
 	// Replicated reports whether other nodes have all rows of a table. If they do, the node may start without a damaged SSTable of that
 	// table.
 	Replicated func(table *schema.Table) bool
+	// HasPeers reports whether the cluster has other nodes.
+	HasPeers func() bool
 	// Mounted reports whether all data directories are in their places. If one is not, its missing files may come back.
 	Mounted func() bool
 	// FlushBeforeDiscard reports whether to flush a table before Discard.

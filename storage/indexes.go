@@ -183,6 +183,7 @@ func (e *Engine) dropIndexes(old, next []*index.Index) {
 		}
 		e.compactions.Remove(s.ID)
 		e.tables.DropIndex(s)
+		e.forget(s)
 	}
 	e.relieved()
 }

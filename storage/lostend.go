@@ -6,6 +6,7 @@ import (
 	"path"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
@@ -18,14 +19,7 @@ const minNotePeriod, defaultNotePeriod = time.Second, 10 * time.Second
 // noteLogEnd periodically syncs the commit log and records its last sequence number in the manifest. A start refuses a commit log that
 // ends before that number.
 func noteLogEnd(e *Engine) {
-	tick := time.NewTicker(max(cmp.Or(e.opts.SyncPeriod, defaultNotePeriod), minNotePeriod))
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-e.bg.Done():
-			return
-		}
+	for pulse.Sleep(e.bg.Context(), max(cmp.Or(e.opts.SyncPeriod, defaultNotePeriod), minNotePeriod)) == nil {
 		noted, _ := e.manifest.Log()
 		// A failed sync needs no report here, because the log returns the error to its writers.
 		if last := e.log.LastSequence(); last > noted && e.log.Sync() == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
@@ -320,6 +321,8 @@ const (
 	idlePeriod = 10 * time.Minute
 	// idleMemtable is the smallest memtable, in bytes, that is flushed early.
 	idleMemtable = 16 << 20
+	// idleDeletions is the age at which even a small memtable is flushed if it has tombstones or TTLs. Only a compaction frees their space.
+	idleDeletions = 24 * time.Hour
 	// idlePages is the threshold for an idle cache: the cache counts as idle if it gets at most this many page reads within idlePeriod.
 	// The threshold is above zero because drivers and monitoring tools read from a node even when no application does.
 	idlePages = 10_000
@@ -345,7 +348,7 @@ func (e *Engine) checkIdle(now time.Time) time.Duration {
 		}
 		due := v.Mem.Filling.Add(idlePeriod).Sub(now)
 		if due <= 0 {
-			if due = idlePeriod; bytes >= idleMemtable {
+			if due = idlePeriod; bytes >= idleMemtable || now.Sub(v.Mem.Born) > idleDeletions && v.Mem.Stats().MinLocal != row.NoLocal {
 				e.tables.Freeze(st)
 			} else {
 				v.Mem.Filling = now

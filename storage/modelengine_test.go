@@ -5,7 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/merge"
 )
 
 // flushTimeout limits the flush of a few rows, generously for busy machines.
@@ -18,6 +20,11 @@ func (w *world) flush(x *modelled) {
 	defer cancel()
 	if err := w.e.Flush(ctx, x.table.ID); err != nil {
 		w.t.Fatalf("flush of %s: %v", x.table.Name, err)
+	}
+	if !w.e.HasFiles() {
+		if err := w.e.tables.Shrink(w.e.tables.Get(x.table.ID), func(*schema.Table) merge.Purger { return merge.Purger{} }); err != nil {
+			w.t.Fatalf("copy of %s: %v", x.table.Name, err)
+		}
 	}
 }
 

@@ -90,6 +90,9 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		e.startCompactions()
 	}
 	if e.log == nil {
+		if !e.opts.InStep {
+			e.bg.Go(func() { shrinkTables(e) })
+		}
 		return stats, nil
 	}
 	e.transfers.Adopt(&stats.Adoption, e.hooks.Load().admit)

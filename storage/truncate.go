@@ -3,11 +3,13 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/notice"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -93,8 +95,35 @@ func (e *Engine) discard(list []*table.Store) {
 		e.tables.DeleteObsolete()
 		for _, st := range list {
 			e.transfers.Abandon(st)
+			e.forget(append(st.Current().IndexStores(), st)...)
 		}
 		e.root.RemoveDropped(sliceutil.Map(list, func(st *table.Store) string { return st.Dir })...)
+	}
+}
+
+// The engine removes the manifest's entries of dropped tables in batches of forgetEvery. If maxDropped entries wait for the release of the
+// commit log, it flushes all tables to bring that release about.
+const forgetEvery, maxDropped = 64, 1024
+
+// forget releases what the engine keeps about dropped tables and indexes outside their stores. The caller holds e.change.
+func (e *Engine) forget(stores ...*table.Store) {
+	e.kick() // the maintenance loop takes the stores off its list
+	for _, st := range stores {
+		if e.arrivals.Forget(st.ID); st.OfIndex {
+			e.root.RemoveEmpty(st.Dir)
+		}
+		if e.dropped = append(e.dropped, st.ID); len(e.dropped)%forgetEvery != 0 {
+			continue
+		}
+		e.dropped = slices.DeleteFunc(e.dropped, func(id schema.UUID) bool {
+			return e.tables.GetOrIndex(id) != nil || e.manifest.ForgetDropped(id)
+		})
+		if n := len(e.dropped); n > 0 && n%maxDropped == 0 && e.taking.Load() {
+			e.log.Cut()
+			if _, _, err := e.log.Append(request.EncodeMutations(nil, nil)); err == nil && e.log.Sync() == nil {
+				e.freezeAll()
+			}
+		}
 	}
 }
 

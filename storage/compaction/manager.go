@@ -200,6 +200,7 @@ func (m *Manager) Remove(table schema.UUID) {
 	// Wake the manager's loop, so that it stops slowing the table's writes if they were being slowed.
 	wake.Up(m.wake)
 	m.stopJobsLocked(table, errDropped)
+	delete(m.running, table)
 }
 
 // Notify tells the manager that the SSTables of a store, or its definition, have changed.

@@ -26,11 +26,12 @@ func stateOf(t *Table) state { return state{t.Repaired(), t.Pending} }
 type Strategies struct {
 	table   *schema.Table
 	byState map[state]Strategy
+	idle    reclaimer
 }
 
 // NewStrategies returns the strategies of a table.
 func NewStrategies(t *schema.Table) *Strategies {
-	return &Strategies{table: t, byState: map[state]Strategy{}}
+	return &Strategies{table: t, byState: map[state]Strategy{}, idle: reclaimer{o: parseOptions(t.Options.Compaction)}}
 }
 
 // A group holds the SSTables of one repair state, and their strategy.
@@ -79,7 +80,7 @@ func (s *Strategies) Next(v *Inventory) *Task {
 			return t
 		}
 	}
-	return nil
+	return s.idle.next(v, groups)
 }
 
 // Major returns the tasks of a major compaction. They cover all SSTables that are neither used by a running task nor suspected of damage.

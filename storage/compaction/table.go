@@ -57,6 +57,7 @@ type Table struct {
 	Pending schema.UUID
 
 	Keys int64 // partitions
+	Rows int64
 	// MeanCells is the average number of cells in a partition.
 	MeanCells int64
 	// Coverage is the fraction of the token space that the SSTable covers, 0 if not recorded.
@@ -84,7 +85,7 @@ func Describe(s *sstable.Statistics) Table {
 	t := Table{
 		MinTimestamp: s.Stats.MinTimestamp, MaxTimestamp: s.Stats.MaxTimestamp,
 		MinLocal: s.Stats.MinLocal, MaxLocal: s.Stats.MaxLocal, MaxTTL: s.Stats.MaxTTL, DropTimes: s.Stats.DropTimes,
-		Level: int(s.Stats.Level), RepairedAt: s.Stats.RepairedAt,
+		Level: int(s.Stats.Level), RepairedAt: s.Stats.RepairedAt, Rows: s.Stats.Rows,
 	}
 	if s.Stats.PendingRepair != nil {
 		t.Pending = *s.Stats.PendingRepair

@@ -246,3 +246,16 @@ func (m *Manifest) Forgotten(ed Edit, id schema.UUID) Edit {
 	}
 	return ed.Built(id, false)
 }
+
+// ForgetDropped removes the entry of a dropped table or index, and reports whether it did. The entry must stay while it has files, or
+// while the commit log has records that a new table with the same id must skip. The change becomes durable with the next commit.
+func (m *Manifest) ForgetDropped(id schema.UUID) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if t := m.state.table(id); len(t.Live)+len(t.Dead)+len(t.Begun) > 0 || max(t.Flushed, t.Truncated) > m.state.released {
+		return false
+	}
+	delete(m.state.tables, id)
+	m.later = m.later.dropped(id)
+	return true
+}

@@ -106,6 +106,7 @@ func (sn *Keeper) removeSnapshot(dir string) error {
 	if err := vfs.RemoveAll(fsys, dir); err != nil {
 		return err
 	}
+	_ = fsys.SyncDir(path.Dir(dir)) // otherwise a power cut could bring back files without a manifest, which never expire
 	sn.Root.RemoveEmpty(path.Dir(dir))
 	// This removes the table's folder only if the table was dropped.
 	sn.Root.RemoveDropped(path.Dir(path.Dir(dir)))

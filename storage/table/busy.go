@@ -45,7 +45,7 @@ func (ts *Set) Busy() []*Store {
 // NoteBusy puts the store on the list that Set.Busy returns. The store stays there for as long as it has data in memtables or is flushed
 // periodically.
 func (st *Store) NoteBusy() {
-	if !st.busy.Load() {
+	if !st.busy.Load() && st.Dir != "" { // an in-memory engine has no maintenance loop that would shorten the list
 		st.set.busy.add(st)
 	}
 }

@@ -87,7 +87,7 @@ func (st *Store) clear(fresh *State) emptied {
 			old.tables = append(old.tables, f)
 		}
 		v.Mem, v.Frozen, v.SSTables, v.Indexes, v.Layout = fresh.Mem, nil, nil, fresh.Indexes, fresh.Layout
-		v.Rebuilding = false
+		v.Rebuilding, v.successor = false, nil
 	})
 	return old
 }

@@ -61,5 +61,6 @@ func redefined(v *State, t *schema.Table, indexes []*index.Index) func(*State) {
 			m.redefine(t, others)
 		}
 		next.SSTables, next.Indexes, next.Attached, next.Layout = tables, indexes, others, layout
+		next.successor = nil
 	}
 }

@@ -37,6 +37,8 @@ type State struct {
 	// live holds the interval tree and the reference count of the SSTables. It is nil if there are no SSTables, and in the results of
 	// Excerpt.At and State.Within.
 	live *liveSet
+	// successor is set while Set.Shrink copies the data. It then takes all writes too.
+	successor *State
 }
 
 // SSTable is a live SSTable, together with a Projection that reads it according to the table's current definition. The field Err is set if

@@ -128,19 +128,27 @@ func (st *Store) Apply(m *request.Mutation, seq uint64, sc *WriteBuffers) error 
 	d.Mem.wrote(seq)
 	st.NoteBusy()
 	st.ttl.note(m.Stats.MaxTTL, m.Stats.MinTTL != row.NoStats.MinTTL)
-	if err := d.Mem.Apply(m); err != nil {
+	if err := d.apply(m, sc); err != nil || d.successor == nil {
 		return err
 	}
-	if err := d.Mem.Attached.Add(m, &sc.attached); err != nil || len(d.Indexes) == 0 {
+	return d.successor.apply(m, sc)
+}
+
+// apply writes a mutation to the active memtable and the indexes.
+func (v *State) apply(m *request.Mutation, sc *WriteBuffers) error {
+	if err := v.Mem.Apply(m); err != nil {
+		return err
+	}
+	if err := v.Mem.Attached.Add(m, &sc.attached); err != nil || len(v.Indexes) == 0 {
 		return err
 	}
 	// Index entries are added after the rows. Otherwise a reader could find an entry before its row, and remove it as
 	// stale.
-	for _, x := range d.Indexes {
+	for _, x := range v.Indexes {
 		x.AddPartition(m.Token, m.Key)
 	}
 	return m.EachRow(&sc.Row, func(clustering []byte) {
-		for _, x := range d.Indexes {
+		for _, x := range v.Indexes {
 			x.AddRow(m.Token, m.Key, clustering == nil, clustering, &sc.Row)
 		}
 	})

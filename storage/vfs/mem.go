@@ -22,6 +22,9 @@ const sector = 512
 // Mem is a file system in memory. It tracks what was synced, so that CrashClone can return what a power cut could
 // leave.
 type Mem struct {
+	// Now, unless nil, is the clock for the times of files. Set it before the first use.
+	Now func() time.Time
+
 	mu    sync.Mutex // guards the rest
 	dirs  map[string]bool
 	files map[string]*memNode
@@ -217,7 +220,7 @@ func (m *Mem) Create(name string) (File, error) {
 	if d := path.Dir(name); d != "." && d != "/" && !m.dirs[d] {
 		return nil, &fs.PathError{Op: "create", Path: name, Err: fs.ErrNotExist}
 	}
-	node := &memNode{mod: time.Now()}
+	node := &memNode{mod: m.now()}
 	m.change(name, node)
 	return &memFile{mem: m, node: node}, nil
 }
@@ -395,14 +398,22 @@ func (m *Mem) SyncDir(dir string) error {
 	defer m.mu.Unlock()
 	rest := m.pending[:0]
 	for _, c := range m.pending {
-		if path.Dir(c.name) == dir {
+		if path.Dir(c.name) == dir || m.removedFromLocked(dir, c.name) {
 			apply(m.durable, c)
 		} else {
 			rest = append(rest, c)
 		}
 	}
+	clear(m.pending[len(rest):])
 	m.pending = rest
 	return nil
+}
+
+// removedFromLocked reports whether a file was below a subfolder of dir that has been removed. A sync of dir makes that removal durable.
+func (m *Mem) removedFromLocked(dir, name string) bool {
+	below, inside := strings.CutPrefix(name, dir+"/")
+	end := strings.IndexByte(below, '/')
+	return inside && end > 0 && !m.dirs[name[:len(dir)+1+end]]
 }
 
 // Lock implements FS. Locks do not survive a crash.
@@ -458,7 +469,7 @@ func (f *memFile) WriteAt(p []byte, off int64) (int, error) {
 	}
 	f.node.mu.Lock()
 	defer f.node.mu.Unlock()
-	f.node.mod = time.Now()
+	f.node.mod = f.mem.now()
 	f.node.data = overwrite(f.node.data, off, p)
 	f.node.dirty = append(f.node.dirty, memMutation{off, append([]byte{}, p...)})
 	return len(p), nil
@@ -508,3 +519,25 @@ func (f *memFile) Sync() error {
 
 // Close implements io.Closer.
 func (f *memFile) Close() error { return nil }
+
+func (m *Mem) now() time.Time {
+	if m.Now != nil {
+		return m.Now()
+	}
+	return time.Now()
+}
+
+// HeapBytes returns the memory that the content of all files takes, so that a test can tell it from the memory of a node.
+func (m *Mem) HeapBytes() (bytes int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	seen := map[*memNode]bool{}
+	for _, f := range m.files {
+		if !seen[f] {
+			f.mu.Lock()
+			seen[f], bytes = true, bytes+int64(cap(f.data)+cap(f.synced))
+			f.mu.Unlock()
+		}
+	}
+	return bytes
+}

@@ -342,3 +342,17 @@ func (c *Coordinator) fenced(epoch uint64, operation func() error) error {
 	}
 	return c.current(epoch)
 }
+
+// ForgetTable releases what the coordinator keeps about a dropped table.
+func (c *Coordinator) ForgetTable(id schema.UUID) {
+	c.paces.Delete(paceKey{id, false})
+	c.paces.Delete(paceKey{id, true})
+	for i := range c.layouts {
+		if l := c.layouts[i].Load(); l != nil && l.Table.ID == id {
+			c.layouts[i].Store(nil)
+		}
+	}
+	c.truncations.mu.Lock()
+	defer c.truncations.mu.Unlock()
+	delete(c.truncations.tables, id)
+}

@@ -3,13 +3,11 @@
 package tableevents
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,6 +31,8 @@ type Log struct {
 	Clock       *clock.Clock
 	// ByTime is set if tombstone_gc is timeout, so that tombstones are purged by their age alone.
 	ByTime bool
+	// Exists reports whether the schema has a table.
+	Exists func(table schema.UUID) bool
 
 	// This is what Log.Mark returned when the node last started. Hints and batches from before that start have earlier times, and all
 	// others have later times.
@@ -49,14 +49,9 @@ type Log struct {
 	// This map holds the newest repair that other nodes have reported for each table. The key is the table's id, and the value is the
 	// repair's time.Time.
 	elsewhere sync.Map
+	// drops counts the calls of Forget.
+	drops atomic.Int64
 }
-
-// dropKept is how long a table drop is remembered, and equals the default of gc_grace_seconds. A wrong clock may jump ahead by that much,
-// and make recent drops look old. So a fixed number of the latest drops, dropsKept, are remembered whatever their age.
-const (
-	dropKept  = 10 * 24 * time.Hour
-	dropsKept = 1000
-)
 
 func (g *Log) column() schema.ColumnID { return g.Table.ByName["truncated_at"].ID }
 
@@ -93,19 +88,9 @@ func (g *Log) Load(ctx context.Context) error {
 	}
 	delete(all, repaired)
 	g.started = g.Mark()
-	g.forgetOldDrops(all)
 	g.known.Store(&all)
+	g.forgetOldDrops()
 	return nil
-}
-
-func (g *Log) forgetOldDrops(all Records) {
-	newestFirst := slices.SortedFunc(all[Dropped].Keys(), func(a, b schema.UUID) int { return cmp.Compare(all.Millis(Dropped, b), all.Millis(Dropped, a)) })
-	for _, id := range newestFirst[min(dropsKept, len(newestFirst)):] {
-		// An error is ignored, because a full disk must not stop the start. The next start tries again.
-		if g.started-all.Millis(Dropped, id) > dropKept.Milliseconds() && g.store(Dropped, id, nil) == nil {
-			all[Dropped] = all[Dropped].Without(id)
-		}
-	}
 }
 
 // Mark returns the current value of the node's counter in milliseconds, to be passed to Note. Every write that the node stores from now
