@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/longlock"
+	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/format"
 )
@@ -146,7 +146,7 @@ const loadEvery = time.Minute
 
 // gossipLoad periodically gossips this node's data size.
 func (gs *gossipService) gossipLoad() {
-	for ok := true; ok; ok = backoff.Sleep(gs.life, loadEvery) == nil {
+	for ok := true; ok; ok = pulse.Sleep(gs.life, loadEvery) == nil {
 		tellLoad(gs.core)
 	}
 }

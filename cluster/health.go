@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/wake"
 )
 
@@ -44,8 +45,8 @@ func (h *healthService) start() {
 	})
 	h.background.Go(func() {
 		defer close(changed)
-		for backoff.Sleep(h.life, health.Interval) == nil {
-			old, v := h.monitor.Verdict(), h.monitor.Tick(h.observe())
+		for rested := h.awaitTick(); h.life.Err() == nil; rested = h.awaitTick() {
+			old, v := h.monitor.Verdict(), h.monitor.Tick(h.observe(rested))
 			if len(v.Successors) > 0 {
 				h.meta.GiveWay(v.Successors)
 			}
@@ -56,8 +57,26 @@ func (h *healthService) start() {
 	})
 }
 
-func (h *healthService) observe() *health.Observation {
-	o := &health.Observation{Disk: h.disks.stalls.Status(), Epoch: h.state.Load().epoch}
+// awaitTick waits for the monitor's next tick, and returns the value for health.Observation.Rested. An idle node waits longer, until its
+// first request.
+func (h *healthService) awaitTick() (rested time.Duration) {
+	begun, ended := time.Now(), h.peers.Resting()
+	if ended != nil && h.monitor.Calm() && !h.disks.stalls.Status().Doubted {
+		wait := pulse.Until(begun, pulse.Rest)
+		select {
+		case <-time.After(wait):
+			return wait - health.Interval
+		case <-ended:
+			rested = min(time.Since(begun), wait).Truncate(health.Interval)
+		case <-h.life.Done():
+		}
+	}
+	_ = backoff.Sleep(h.life, time.Until(begun.Add(rested+health.Interval))) // the caller checks the context
+	return rested
+}
+
+func (h *healthService) observe(rested time.Duration) *health.Observation {
+	o := &health.Observation{Disk: h.disks.stalls.Status(), Epoch: h.state.Load().epoch, Rested: rested}
 	o.HearsLeader, o.Successors = h.meta.Leadership()
 	// The list begins behind this node, so that the nodes of a large cluster do not all choose the same witnesses.
 	nodes := h.nodes()

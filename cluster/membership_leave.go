@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 const (
@@ -70,7 +71,7 @@ func (mb *membership) awaitDeparture() bool {
 		return s.Node(mb.self.ID) == nil || m != nil && m.Kind == metadata.Leaving && m.Phase >= metadata.Switched
 	}
 	for {
-		ctx, cancel := context.WithTimeout(mb.life, removedLook)
+		ctx, cancel := context.WithTimeout(mb.life, pulse.Until(time.Now(), removedLook))
 		err := mb.awaitMetadata(ctx, departs)
 		if cancel(); err == nil || mb.life.Err() != nil {
 			return err == nil

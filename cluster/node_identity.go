@@ -36,6 +36,12 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	m := metadata.Options{
 		FS: o.FS, Path: path.Join(o.Dir, metadataName), Folder: n.folder, Base: schema.NewSnapshot(system.Keyspaces()...), Self: r, Applied: n.applied,
 		HasData: n.hasData, NoPeers: o.Peers == nil, Wall: n.clock.Wall, Log: o.Log,
+		Writes: func() uint64 {
+			if e := n.opened.Load(); e != nil {
+				return e.Writes()
+			}
+			return 0
+		},
 	}
 	if p := o.Peers; p != nil {
 		m.Seeds, m.Listen, m.JoinWithoutData, m.Replace, m.StayOutside = p.Seeds, p.Listen, p.JoinWithoutData, p.Replace, p.StayOutside

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 // newPeers creates the network. Call start before using it.
@@ -31,6 +31,8 @@ func (n *Node) newPeers() *peers {
 			if n.Clients.peerChanged(e); e.Up {
 				n.Clocks.askClock(e.Peer)
 				n.Hints.deliverHints()
+			} else {
+				n.meta.PeerDown()
 			}
 		},
 		StateChanged: func(c gossip.Change) {
@@ -101,7 +103,7 @@ func (n *Node) serve() {
 	n.background.Go(n.Reporter.logWaits)
 	defer p.gossip.Return()
 	n.background.Go(func() {
-		for backoff.Sleep(n.life, coordinator.ReplayEvery) == nil {
+		for pulse.Sleep(n.life, coordinator.ReplayEvery) == nil {
 			if err := n.coord.ReplayBatches(); err != nil {
 				n.opts.Log.Error("Cannot read the batch log", slog.Any("reason", err))
 			}

@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 // PeerOptions configure how a node communicates with other nodes.
@@ -159,7 +159,7 @@ func (p *peers) start(ctx context.Context, n *core) error {
 
 // followSeeds looks up the seeds again and again, while the node has not found its cluster or cannot reach some member.
 func (p *peers) followSeeds(n *core) {
-	for backoff.Sleep(n.life, resolveEvery) == nil {
+	for pulse.Sleep(n.life, resolveEvery) == nil {
 		if source, nodes := n.opts.Peers.SeedSource, n.nodes(); len(nodes) == 0 {
 			p.meta.SetSeeds(source.Resolve(n.life))
 		} else if slices.ContainsFunc(nodes, func(x *ring.Node) bool { return !p.Alive(x) }) {

@@ -458,3 +458,21 @@ func TestTimeOffCounts(t *testing.T) {
 		}
 	})
 }
+
+// TestOldCopyOfIdleNode copies the folder of a node that saves no beats. A single write must be enough to tell the copy from the original.
+func TestOldCopyOfIdleNode(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newMonths(t, 1)
+		n := m.nodes[2]
+		<-time.After(time.Minute)
+		old := m.machines[n.self.Internode].fs.KillClone()
+		m.put(0, 1, 7, m.nodes...)
+		<-time.After(2100 * time.Millisecond)
+		m.kill(n)
+		n = m.resume(n, old)
+		m.awaitUp()
+		m.awaitWhole(n)
+		m.expect(0, 1, 7, n)
+	})
+}

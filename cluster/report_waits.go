@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 // waitsEvery is how often a node checks which operations are waiting for other nodes. The node logs a wait only if two checks have found
@@ -35,7 +35,7 @@ func (rep *reporter) waits() []string {
 // warning during that wait.
 func (rep *reporter) logWaits() {
 	var seen, logged []string
-	for backoff.Sleep(rep.life, waitsEvery) == nil {
+	for pulse.Sleep(rep.life, waitsEvery) == nil {
 		now := rep.waits()
 		lasting := slices.DeleteFunc(slices.Clone(now), func(w string) bool { return !slices.Contains(seen, w) })
 		for _, w := range lasting {

@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 // authLook is how often a node compares the replication of system_auth with the size of the ring.
@@ -19,10 +20,14 @@ const authLook = time.Second
 // ends. A fixed factor would not work. With a factor of three, a single node could never reach a quorum. With a factor of one, the loss of
 // one volume would lose the roles.
 func followRing(ctx context.Context, node *cluster.Node, limit int, log *slog.Logger) {
-	for backoff.Sleep(ctx, authLook) == nil {
+	for pulse.Sleep(ctx, authLook) == nil {
+		// Even a schema change that changes nothing takes a timestamp, which makes the node save its clock.
+		if wantedFactor(node, node.Schema(), limit) == "" {
+			continue
+		}
 		_, err := node.Schemas.ApplySchema(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
-			now, want := s.Keyspaces.At("system_auth").Replication, strconv.Itoa(min(limit, ringSize(node.Reporter.View())))
-			if want == "0" || want == now["replication_factor"] || !strings.HasSuffix(now["class"], "SimpleStrategy") {
+			want := wantedFactor(node, s, limit)
+			if want == "" {
 				return schema.Result{NoOp: true}, nil
 			}
 			return schema.AlterKeyspace(s, env, schema.KeyspaceDef{Name: "system_auth", With: []schema.Property{{
@@ -48,4 +53,13 @@ func ringSize(v cluster.View) (count int) {
 		}
 	}
 	return count
+}
+
+// wantedFactor returns the replication factor that system_auth should get, or "" if the keyspace should stay as it is.
+func wantedFactor(node *cluster.Node, s *schema.Snapshot, limit int) string {
+	now, want := s.Keyspaces.At("system_auth").Replication, strconv.Itoa(min(limit, ringSize(node.Reporter.View())))
+	if want == "0" || want == now["replication_factor"] || !strings.HasSuffix(now["class"], "SimpleStrategy") {
+		return ""
+	}
+	return want
 }

@@ -6,6 +6,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 // By default, Go lets the garbage grow as large as the live heap before it collects. A node would then use twice the memory that it needs.
@@ -28,16 +30,12 @@ func BoundGarbage(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	tick := time.NewTicker(garbagePeriod)
-	defer tick.Stop()
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	for set := 100; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for set, period, last := 100, garbagePeriod, uint64(0); pulse.Sleep(ctx, period) == nil; last = live[0].Value.Uint64() {
 		metrics.Read(live)
+		if period = garbagePeriod; live[0].Value.Uint64() == last { // no collection has run
+			period = pulse.RestAlone
+		}
 		if p := garbagePercent(live[0].Value.Uint64()); p != set {
 			debug.SetGCPercent(p)
 			set = p

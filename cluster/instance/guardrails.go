@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 // This struct connects the guardrails with the node's disks and with nodetool.
@@ -26,14 +27,10 @@ const diskInterval = 5 * time.Second
 
 // watchDisks calls checkDisks until ctx ends.
 func (g *guardrails) watchDisks(ctx context.Context) {
-	t := time.NewTicker(diskInterval)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-t.C:
-			g.checkDisks()
+	for period := diskInterval; pulse.Sleep(ctx, period) == nil; {
+		g.checkDisks()
+		if period = diskInterval; !g.node.HasPeers() && !g.Config().On(guardrail.DiskUsage) {
+			period = pulse.RestAlone
 		}
 	}
 }

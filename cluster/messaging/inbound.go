@@ -88,6 +88,7 @@ func (c *inbound) run() error {
 
 // take dispatches a message by its kind.
 func (c *inbound) take(m *message) error {
+	c.m.rest.note(m.verb)
 	if m.kind != kindRequest {
 		// This is a reply to one of this node's own requests. The reply was too large for the connection that carried the request, so the
 		// peer sent it over its own connection for large messages.

@@ -64,6 +64,7 @@ type Messenger struct {
 	began time.Time
 	// This is the time of the last periodic deadline check, as read from Messenger.clock.
 	ticked atomic.Int64
+	rest   rest
 	// These two byte budgets limit the send queues and the receive queues. All peers share them.
 	send, receive reserve
 	turnstile     turnstile
@@ -99,6 +100,7 @@ var (
 // New returns a Messenger that does nothing yet.
 func New(o Options) *Messenger {
 	m := &Messenger{
+		rest: rest{ticker: make(chan struct{}, 1), observer: make(chan struct{}, 1)},
 		opts: o, limits: o.Limits.withDefaults(), log: o.Log, epoch: func() uint64 { return 0 }, watch: func(netip.AddrPort) {},
 		began: time.Now(), stall: stallTime, inbound: map[*inbound]struct{}{},
 	}
@@ -231,43 +233,6 @@ func (m *Messenger) callSelf(msg *Message, done func(reply []byte, err error)) {
 			})
 		}
 	}()
-}
-
-// tick is the interval between deadline checks, so a timeout may be reported this much late.
-const tick = 40 * time.Millisecond
-
-// tick expires calls and removes unused state.
-func (m *Messenger) tick() {
-	t := time.NewTicker(tick)
-	defer t.Stop()
-	for n := 1; ; n++ {
-		select {
-		case <-m.ctx.Done():
-			return
-		case <-t.C:
-		}
-		now := m.clock()
-		m.ticked.Store(now)
-		m.self.expire(now)
-		for _, p := range *m.peers.Load() {
-			p.expire(now)
-		}
-		// This runs once a second.
-		if n%25 == 0 {
-			for _, c := range m.connections() {
-				closeAt := c.closeAt.Load()
-				if c.expire(now); closeAt != 0 && now > closeAt || !c.member && now-c.p.heard.Load() > int64(strangerTime) {
-					c.hangUp()
-				}
-			}
-		}
-		if n%250 == 0 && m.opts.Encryption != nil {
-			m.refresh(time.Now())
-		}
-		if n%1500 == 0 {
-			m.forget(now)
-		}
-	}
 }
 
 // forget removes long-idle peers, because nodes leave or change their addresses.

@@ -82,6 +82,7 @@ func (p *peer) call(msg *Message, done func(reply []byte, err error)) {
 	p.mu.Lock()
 	err := p.sendLocked(&o, done, msg.Cost)
 	p.mu.Unlock()
+	p.m.rest.note(msg.Verb)
 	if err != nil && done != nil {
 		go done(nil, err)
 	}
@@ -314,6 +315,7 @@ func (p *peer) begin(c call, deadline int64) (id uint64, ok bool) {
 			return 0, false
 		}
 	}
+	p.m.rest.note(c.verb)
 	p.m.running.Add(1)
 	return id, true
 }

@@ -23,6 +23,9 @@ func (m *Machine) noteLeadership() {
 		return
 	}
 	l := &leadership{heard: m.env.Now()}
+	if m.inContact && m.pace.owed > 1 {
+		l.heard = m.pace.contact
+	}
 	if m.inContact = false; m.leader == m.id {
 		for _, id := range m.members.GetVoters() {
 			if at, known := m.address(id); known && id != m.id {

@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -20,7 +21,7 @@ const LifeName = "node.life"
 
 const (
 	// beatEvery is how often a node makes a beat: it saves the current time as proof that it ran, and reports that time to some peers. A
-	// copy of the folder that is less than beatEvery out of date may go undetected.
+	// copy of the folder that is less than beatEvery out of date may go undetected. An idle node repeats its last beat.
 	beatEvery = 2 * time.Second
 	// beatStride helps to distinguish two copies of a node's folder. A running node regularly saves the current time as proof that it ran,
 	// and such a time is called a beat. Within one uninterrupted run, all beats are a multiple of beatStride microseconds apart. The first
@@ -118,6 +119,10 @@ type life struct {
 	wall int64
 	// This flag is set once this run has saved a time as proof that the node runs.
 	beating bool
+	// awake is the last time at which the node saved a beat or found that it needed none, in Unix microseconds.
+	awake int64
+	// saved is the content of the file, if this run has written it.
+	saved []byte
 }
 
 // openLife reads the file that records when this node ran (LifeName). A file that is damaged or belongs to another node is treated as
@@ -159,20 +164,35 @@ func (l *life) read() ([]byte, error) {
 	return b, nil
 }
 
-// save replaces the file atomically and durably.
+// save replaces the file atomically and durably, unless its content would stay the same.
 func (l *life) save() error {
 	b, err := json.Marshal(&l.lifeRecord)
-	if err != nil {
+	if err != nil || bytes.Equal(b, l.saved) {
 		return err
 	}
-	return vfs.ReplaceFile(l.fs, l.path, vfs.Seal(b))
+	l.saved = nil
+	if err = vfs.ReplaceFile(l.fs, l.path, vfs.Seal(bytes.Clone(b))); err == nil {
+		l.saved = b
+	}
+	return err
+}
+
+// paused reports whether the node may have been stopped or suspended since it last considered a beat.
+func (l *life) paused(now int64) bool {
+	return !l.beating || now-max(l.Beat, l.awake) > 3*beatEvery.Microseconds()
+}
+
+// rest takes the place of a beat while the folder does not change. It still saves what the node has heard of its peers.
+func (l *life) rest(now time.Time) error {
+	l.awake = now.UnixMicro()
+	return l.save()
 }
 
 // This method saves the current time (a beat) as proof that the node runs. A long pause since the last beat is treated like a restart and
 // recorded as a gap, because the machine may have been resumed from a snapshot.
 func (l *life) beat(now time.Time, random *rand.Rand) error {
 	before, at := l.history, max(now.UnixMicro(), l.Beat+1, l.began)
-	if !l.beating || at-l.Beat > 3*beatEvery.Microseconds() {
+	if l.paused(at) {
 		at += random.Int64N(beatStride)
 		l.Gaps = append(slices.Clone(l.Gaps[max(len(l.Gaps)-maxGaps+1, 0):]), span{l.Beat, at, true})
 	} else {
@@ -183,7 +203,7 @@ func (l *life) beat(now time.Time, random *rand.Rand) error {
 		l.history = before
 		return err
 	}
-	l.beating = true
+	l.beating, l.awake = true, at
 	return nil
 }
 

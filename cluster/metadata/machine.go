@@ -81,7 +81,10 @@ type Options struct {
 	// Older is called when the node's folder turns out to be an older copy. See Machine.Lost.
 	Older func()
 	// Halt is called with the reason when this node must stop.
-	Halt   func(error)
+	Halt func(error)
+	// Writes, unless nil, returns a number that changes with each write to the node's data. While neither the data nor the metadata change,
+	// an older copy of the folder would lack nothing, so the node saves no beats. Writes must not block.
+	Writes func() uint64
 	Log    *slog.Logger
 	Limits Limits
 }
@@ -89,8 +92,9 @@ type Options struct {
 // These constants set Raft's timing. An election starts when the leader has been silent for a random time between electionTicks and
 // 2*electionTicks ticks.
 const (
-	tick          = 100 * time.Millisecond
-	electionTicks = 10
+	tick           = 100 * time.Millisecond
+	electionTicks  = 10
+	heartbeatTicks = 2
 )
 
 // Machine runs the log on one node. It is not safe for concurrent use, and its methods do not block.
@@ -113,6 +117,8 @@ type Machine struct {
 	// election starts when the count reaches the timeout.
 	quiet, patience int
 	ticking         bool
+	pace            pace
+	settling        bool // the timer of compactLater runs
 	// inContact is true if the leader, or a follower of this leader, has been heard since the last tick.
 	inContact  bool
 	leadership atomic.Pointer[leadership]
@@ -247,7 +253,7 @@ func (m *Machine) restore(s *raftpb.Snapshot) error {
 func (m *Machine) startRaft() error {
 	var err error
 	m.node, err = raft.NewRawNode(&raft.Config{
-		ID: m.id, ElectionTick: electionTicks, HeartbeatTick: 2, Storage: source{m.disk.storage, m}, Applied: m.applied,
+		ID: m.id, ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks, Storage: source{m.disk.storage, m}, Applied: m.applied,
 		MaxSizePerMsg: m.opts.Limits.Message, MaxInflightMsgs: 64, MaxInflightBytes: m.opts.Limits.Sent,
 		MaxUncommittedEntriesSize: m.opts.Limits.Uncommitted, CheckQuorum: true, PreVote: true, DisableProposalForwarding: true,
 		Logger: raftLogger{m.opts.Log},
@@ -409,7 +415,7 @@ func (m *Machine) handle(rd raft.Ready) error {
 		}
 	}
 	m.node.Advance(rd)
-	return m.compact()
+	return m.compact(m.opts.Limits.Rewrite)
 }
 
 // This method writes the parts of a raft.Ready that must be on disk before anything is sent or applied. That includes the commit index,
@@ -571,10 +577,35 @@ func (m *Machine) answerProposer(o Outcome) {
 // stays the same, however large the state is.
 const rewritePart = 2
 
-// Once the log file has grown enough, this method replaces the applied entries with a snapshot and rewrites the file. If no entry was
-// applied since the last snapshot, that snapshot is kept.
-func (m *Machine) compact() error {
-	if m.disk.grown < max(m.opts.Limits.Rewrite, m.disk.size/rewritePart) || m.state == nil || m.members == nil {
+// A log that has not changed for settleTime is rewritten after only 1/settledPart of Limits.Rewrite. The members have caught up by then,
+// and a start need not replay the changes of many months.
+const settleTime, settledPart = 30 * time.Second, 32
+
+func (m *Machine) hasGrown(growth int) bool {
+	return m.disk.grown >= max(growth, m.disk.size/rewritePart) && m.state != nil && m.members != nil
+}
+
+// compactLater compacts the log once it has stopped changing, if that is worthwhile.
+func (m *Machine) compactLater() {
+	growth, last := m.opts.Limits.Rewrite/settledPart, m.disk.last()
+	if m.settling || !m.hasGrown(growth) || m.applied <= m.disk.snapshotAt() {
+		return
+	}
+	m.settling = true
+	m.env.AfterFunc(settleTime, func() {
+		if m.settling = false; m.absent() != nil || m.silent() || m.disk.last() != last {
+			m.compactLater()
+		} else if err := m.compact(growth); err != nil {
+			m.fail(err)
+		}
+	})
+}
+
+// Once the log file has grown by the given bytes, this method replaces the applied entries with a snapshot and rewrites the file. If no
+// entry was applied since the last snapshot, that snapshot is kept.
+func (m *Machine) compact(growth int) error {
+	if !m.hasGrown(growth) {
+		m.compactLater()
 		return nil
 	}
 	if m.applied > m.disk.snapshotAt() {

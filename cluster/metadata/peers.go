@@ -38,7 +38,7 @@ func (m *Machine) needless(msg *raftpb.Message) bool {
 }
 
 func (m *Machine) send(msg *raftpb.Message) {
-	if m.needless(msg) {
+	if m.needless(msg) || m.pace.muted && msg.GetType() == raftpb.MsgHeartbeat {
 		return
 	}
 	sent := func(status raft.SnapshotStatus) {
@@ -144,10 +144,12 @@ func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
 	switch msg.GetType() {
 	case raftpb.MsgApp, raftpb.MsgHeartbeat, raftpb.MsgSnap:
 		if msg.GetTerm() >= m.disk.hard.GetTerm() {
-			m.quiet, m.inContact = 0, true
+			m.quiet, m.inContact, m.pace.contact = 0, true, m.env.Now()
 		}
 	case raftpb.MsgAppResp, raftpb.MsgHeartbeatResp:
-		m.inContact = m.inContact || m.leader == m.id
+		if m.leader == m.id {
+			m.inContact, m.pace.contact = true, m.env.Now()
+		}
 	}
 	m.step(m.node.Step(msg))
 	return nil
@@ -203,16 +205,10 @@ func (m *Machine) startTicking() {
 		return
 	}
 	m.ticking = true
-	m.env.AfterFunc(tick, m.tick)
+	m.env.AfterFunc(m.nextTick(), m.tick)
 }
 
-func (m *Machine) tick() {
-	m.ticking = false
-	m.noteLeadership()
-	if m.silent() || m.Stalled() != nil {
-		m.startTicking()
-		return
-	}
+func (m *Machine) tickOnce() {
 	if m.leader == m.id {
 		for _, ids := range [][]uint64{m.members.GetVoters(), m.members.GetLearners()} {
 			// Count one more tick of silence for every member, including the members from which this leader has never received a message.

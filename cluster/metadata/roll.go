@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -62,6 +63,14 @@ type roll struct {
 	calls   int
 	ticking bool
 	ticks   int
+	// resting is true while no member is missing, so that the ticks are far apart. The field "timers" identifies the current timer.
+	resting bool
+	timers  int
+	// beatDue is the time of the next beat, and beaten is the node's activity at the last beat that it saved.
+	beatDue time.Time
+	beaten  activity
+	// repeats counts the beats that the node has left out since then.
+	repeats int
 	// These are round-robin counters. nextMissing chooses the next missing member to call. nextWitness chooses the next member to which
 	// this node reports that it is running.
 	nextMissing, nextWitness int
@@ -126,7 +135,8 @@ func (r *roll) start() {
 	}
 	r.ticking = true
 	r.announce(len(r.m.state.Topology.Nodes()), func() {})
-	r.m.env.AfterFunc(callEvery, r.tick)
+	r.beatDue = r.m.env.Now().Add(beatEvery / 2)
+	r.tickAfter(callEvery)
 }
 
 func (r *roll) tick() {
@@ -134,19 +144,75 @@ func (r *roll) tick() {
 	if r.m.halted != nil || r.m.self() == nil {
 		return
 	}
-	if r.ticks++; r.ticks%int(beatEvery/callEvery) == 0 && len(r.others()) > 0 {
-		r.announce(witnesses, func() {})
-		clear(r.aliases)
+	now := r.m.env.Now()
+	if left := r.beatDue.Sub(now); (left <= 0 || left > 2*beatEvery) && len(r.others()) > 0 {
+		r.beatDue = now.Add(pulse.Until(now, beatEvery) - callEvery/50)
+		if r.announce(r.witnessesDue(), func() {}); r.repeats%idleRepeats == 0 {
+			clear(r.aliases)
+		}
 		r.vouch()
 	}
-	if r.ticks%(1+len(r.present)/enoughCallers) == 0 {
-		missing := r.missing()
+	missing := r.missing()
+	if r.ticks++; r.ticks%(1+len(r.present)/enoughCallers) == 0 {
 		for range min(len(missing), maxCalls) {
 			r.nextMissing++
 			r.call(missing[r.nextMissing%len(missing)])
 		}
 	}
-	r.m.env.AfterFunc(callEvery, r.tick)
+	if r.resting = len(missing) == 0; r.resting {
+		r.tickAfter(pulse.Until(now, pulse.Rest))
+	} else {
+		r.tickAfter(callEvery)
+	}
+}
+
+// tickAfter replaces the timer of the next tick.
+func (r *roll) tickAfter(wait time.Duration) {
+	r.timers++
+	timer := r.timers
+	r.m.env.AfterFunc(wait, func() {
+		if timer == r.timers {
+			r.tick()
+		}
+	})
+}
+
+// rouse makes the roll call look for missing members at once, if it has found none so far.
+func (r *roll) rouse() {
+	if r.resting {
+		r.resting = false
+		r.tickAfter(0)
+	}
+}
+
+// idleRepeats is how often an idle node repeats its last beat to the witnesses. After that, it sends only one beat in that many.
+const idleRepeats = 5
+
+// witnessesDue returns how many members must hear of the next beat.
+func (r *roll) witnessesDue() int {
+	if r.idle() && r.repeats > idleRepeats && r.repeats%idleRepeats != 0 {
+		return 0
+	}
+	return witnesses
+}
+
+// idle reports whether the node has run without storing anything since its last beat.
+func (r *roll) idle() bool {
+	return r.m.opts.Writes != nil && r.m.activity() == r.beaten && !r.m.life.paused(r.m.opts.Wall().UnixMicro())
+}
+
+// beat saves a new beat, unless the node has stored nothing since the last one.
+func (r *roll) beat() error {
+	m, now, current := r.m, r.m.opts.Wall(), r.m.activity()
+	if r.idle() {
+		r.repeats++
+		return m.life.rest(now)
+	}
+	err := m.life.beat(now, m.env.Rand())
+	if err == nil {
+		r.beaten, r.repeats = current, 0
+	}
+	return err
 }
 
 func (r *roll) others() []*ring.Node {
@@ -167,7 +233,7 @@ func (r *roll) missing() (at []netip.AddrPort) {
 		}
 	}
 	for _, a := range r.m.opts.Seeds {
-		if len(others) > 0 && !r.aliases[a] && !slices.ContainsFunc(others, func(n *ring.Node) bool { return n.Internode == a }) {
+		if len(others) > 0 && !r.aliases[a] && a != r.m.place().Internode && !slices.ContainsFunc(others, func(n *ring.Node) bool { return n.Internode == a }) {
 			at = append(at, a)
 		}
 	}
@@ -184,7 +250,7 @@ func (r *roll) announce(count int, done func()) {
 		return n == nil || placeOf(n) == p || r.found[id] != p
 	})
 	life.reach(logPlace{r.m.state.Generation, r.m.applied})
-	err := life.beat(r.m.opts.Wall(), r.m.env.Rand())
+	err := r.beat()
 	if err != nil && !r.beatFailed {
 		r.m.opts.Log.Warn("Cannot note that this node runs: an older copy of its folder would not be recognized", slog.Any("reason", err))
 	}
@@ -234,6 +300,7 @@ func (r *roll) ask(at netip.AddrPort, timeout time.Duration, done func(*discover
 		for id, p := range r.found {
 			if p.Internode == at && (d == nil || d.Host != id) {
 				delete(r.present, id)
+				r.rouse()
 			}
 		}
 		if d != nil && r.m.halted == nil {
@@ -383,6 +450,7 @@ func (r *roll) follow(old, next *State) {
 	if old.Topology == next.Topology {
 		return
 	}
+	r.rouse()
 	forget(func(id schema.UUID, _ place) bool { return old.Node(id) != nil && next.Node(id) == nil })
 	for _, n := range next.Topology.Nodes() {
 		if n.ID == r.m.disk.host || n.Internode == r.m.place().Internode {

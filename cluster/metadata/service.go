@@ -185,6 +185,9 @@ func (s *Service) SetSeeds(seeds []netip.AddrPort) {
 	s.log.Post(func() { s.machine.opts.Seeds = seeds })
 }
 
+// PeerDown makes the node search for its missing members without delay. It does not block.
+func (s *Service) PeerDown() { s.log.Post(s.machine.roll.rouse) }
+
 // Knock reports a call from a member of a cluster that this node does not belong to. It does not block. See Machine.Knock.
 func (s *Service) Knock(from netip.AddrPort, sameName bool) {
 	s.log.Post(func() { s.machine.Knock(from, sameName) })

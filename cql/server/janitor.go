@@ -5,32 +5,68 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/pulse"
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 // noDeadline removes a deadline.
 var noDeadline time.Time
 
 // now returns the server's coarse time in nanoseconds, accurate to one tick and never 0.
-func (s *Server) now() int64 { return s.coarse.Load() }
+func (s *Server) now() int64 {
+	if now := s.coarse.Load(); now != 0 {
+		return now
+	}
+	return s.rouse()
+}
 
-// janitor runs once per tick: it advances the coarse time and checks the timeouts of every connection. It returns when the server has
-// stopped and the last connection has ended.
+// rouse ends the janitor's rest, and returns the time.
+func (s *Server) rouse() int64 {
+	now := int64(time.Since(s.began)) + 1
+	if s.coarse.CompareAndSwap(0, now) {
+		wake.Up(s.roused)
+	}
+	return now
+}
+
+// restTicks is the number of ticks that the janitor sleeps while no connection has a timeout running.
+const restTicks = 10
+
+// janitor runs once per tick: it advances the coarse time and checks the timeouts of every connection. While it rests, the coarse time is
+// 0, and the first goroutine that needs the time wakes it. It returns when the server has stopped and the last connection has ended.
 func (s *Server) janitor() {
-	start := time.Now()
-	ticker := time.NewTicker(s.limits.tick())
-	defer ticker.Stop()
+	tick := s.limits.tick()
+	timer := time.NewTimer(tick)
+	defer timer.Stop()
 	for {
 		select {
 		case <-s.ended:
 			return
-		case <-ticker.C:
+		case <-s.roused:
+			timer.Reset(tick)
+			continue
+		case <-timer.C:
 		}
-		now := int64(time.Since(start)) + 1
+		now, idle := int64(time.Since(s.began))+1, true
 		s.coarse.Store(now)
 		for _, c := range s.all() {
 			c.check(now)
+			idle = idle && c.rests(now)
+		}
+		if idle {
+			s.coarse.Store(0)
+			timer.Reset(pulse.Until(time.Now(), restTicks*tick))
+		} else {
+			timer.Reset(tick)
 		}
 	}
+}
+
+// rests reports whether the connection has done nothing since the last tick, and no timeout of it can end soon.
+func (c *Conn) rests(now int64) bool {
+	l := &c.srv.limits
+	return c.active != now && stage(c.stage.Load()) == stageReady && c.inWrite.Load() == 0 && c.parked.Load() == 0 &&
+		(l.IdleTimeout <= 0 || time.Duration(now-c.active) < l.IdleTimeout-restTicks*l.tick())
 }
 
 // This method closes the connection if a timeout has expired. It also wakes an idle connection that holds unneeded memory, so that the

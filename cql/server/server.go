@@ -80,7 +80,9 @@ type Server struct {
 	firstParty uint32
 
 	lastID      atomic.Uint32
-	coarse      atomic.Int64              // nanoseconds since the start, plus 1; advanced by the janitor
+	coarse      atomic.Int64 // nanoseconds since the start, plus 1; advanced by the janitor, and 0 while it rests
+	began       time.Time
+	roused      chan struct{}             // ends the janitor's rest
 	lastShed    atomic.Pointer[time.Time] // when a connection last refused the requests of a burst
 	lastFault   atomic.Int64              // last time that a protocol error was logged
 	refused     atomic.Uint64
@@ -131,7 +133,7 @@ func New(o Options) *Server {
 	if n := s.limits.RequestsPerSecond; n > 0 {
 		s.rate = rate.NewLimiter(rate.Limit(n), n)
 	}
-	s.coarse.Store(1)
+	s.began, s.roused = time.Now(), make(chan struct{}, 1)
 	return s
 }
 

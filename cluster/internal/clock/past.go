@@ -79,6 +79,12 @@ func (c *Clock) use(count int64) {
 	}
 }
 
+// idle reports whether the clock is steady, and has not been used for a while.
+func (c *Clock) idle() bool {
+	r, _ := c.read()
+	return r.step() == 0 && r.count > c.saveDue.Load()+saveEvery
+}
+
 // expire asks for the clock to be saved.
 func (c *Clock) expire() {
 	wake.Up(c.unsaved)

@@ -1,12 +1,14 @@
 package clock
 
 import (
+	"bytes"
 	"encoding/binary"
 	"net/netip"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -62,7 +64,11 @@ func (w *Watch) tick() {
 		}
 	}
 	w.Ask(some...)
-	w.Env.AfterFunc(lookEvery, w.tick)
+	period := lookEvery
+	if len(peers) == 0 && w.Clock.idle() {
+		period = pulse.RestAlone // the next use of the clock checks it at once, in order to save it
+	}
+	w.Env.AfterFunc(pulse.Until(w.Clock.now(), period), w.tick)
 }
 
 // Ask asks peers for their clocks now.
@@ -81,7 +87,7 @@ func (w *Watch) ask(peers []Peer, done func()) {
 	}
 	for _, p := range peers {
 		sent := w.Clock.now()
-		w.Env.Call(p.Address, messaging.Message{Verb: messaging.ReadClock, To: p.ID, Timeout: lookEvery}, func(b []byte, err error) {
+		w.Env.Call(p.Address, messaging.Message{Verb: messaging.ReadClock, To: p.ID, Body: withoutCount, Timeout: lookEvery}, func(b []byte, err error) {
 			if r, ok := decodeReport(b); ok && err == nil && w.Clock.now().Sub(sent) <= lookEvery {
 				w.Clock.note(p.ID, r, sent)
 				heard = true
@@ -95,9 +101,17 @@ func (w *Watch) ask(peers []Peer, done func()) {
 	end()
 }
 
+// withoutCount is the body of a ReadClock request that does not need the peer's counter. Giving out a value of the counter makes the peer
+// save its clock, which an idle node should not have to do. Older versions ignore the body.
+var withoutCount = []byte{1}
+
 // Serve answers messaging.ReadClock. It is safe on any goroutine.
-func (c *Clock) Serve(_ *messaging.Request, reply func([]byte, error)) {
-	if reply != nil {
+func (c *Clock) Serve(q *messaging.Request, reply func([]byte, error)) {
+	switch {
+	case reply == nil:
+	case bytes.Equal(q.Body, withoutCount):
+		reply(c.tell().append(nil), nil)
+	default:
 		reply(binary.BigEndian.AppendUint64(c.tell().append(nil), uint64(c.Count())), nil)
 	}
 }

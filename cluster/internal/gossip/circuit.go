@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 // These constants set the timing of the failure detector.
@@ -181,6 +183,23 @@ func (s *circuits) tick(now time.Time, traffic func(netip.AddrPort) (heard time.
 		}
 		s.ask(c, now)
 	}
+}
+
+// nextTick returns how long to wait for the next tick. While all peers are up and have been heard lately, no echo can become due for a while.
+// A peer that falls silent gets its echo no later than with a tick in each interval.
+func (s *circuits) nextTick(now time.Time) time.Duration {
+	// An idle peer is heard at each full second. The tick comes just after those messages, so that it need not ask for an echo.
+	const lag = 10 * time.Millisecond
+	wait := pulse.Until(now.Add(-lag), pulse.Rest)
+	for _, c := range s.all {
+		if !c.up || !c.since.IsZero() {
+			return interval
+		}
+		if due := c.heard.Add(quiet + interval/2).Sub(now); due < wait {
+			wait = min(wait, max(due, interval/2))
+		}
+	}
+	return wait
 }
 
 // This method probes a peer at once. The parameter "doubt" is true if other nodes report the peer as down. One failed probe then marks the

@@ -94,7 +94,7 @@ func (d *Detector) tick() {
 	d.do(func(s *circuits, now time.Time) {
 		s.set(peers)
 		s.tick(now, d.o.Traffic)
-		d.stop = d.host.AfterFunc(interval, d.tick)
+		d.stop = d.host.AfterFunc(s.nextTick(now), d.tick)
 	})
 }
 

@@ -18,7 +18,9 @@ import (
 // memberlist permanently forgets nodes that have been dead for long. So if the Detector finds that a peer is up, but memberlist does not
 // list the peer, the peer is added again.
 type members struct {
-	list *memberlist.Memberlist
+	// gossips is false if memberlist has no rounds of gossip, which would announce that this node leaves.
+	gossips bool
+	list    *memberlist.Memberlist
 	*hints
 	join chan netip.AddrPort
 	done chan struct{}
@@ -77,9 +79,20 @@ func (h *hints) NotifyLeave(n *memberlist.Node) { h.hint(h.note(n, false), true)
 // NotifyUpdate implements memberlist.EventDelegate.
 func (h *hints) NotifyUpdate(n *memberlist.Node) { h.note(n, true) }
 
+// smallCluster is the largest number of nodes at which a starting node does without memberlist's gossip.
+const smallCluster = 8
+
 // profile returns memberlist's timing settings for a cluster. A cluster with several data centers needs other settings than a LAN. With
 // the LAN settings, memberlist would mistake slow answers for failures, and would send needless traffic between the data centers.
-func profile(distant bool) *memberlist.Config {
+//
+// In a small cluster the detector probes all peers itself. A node that starts there keeps memberlist almost asleep, and only needs it to
+// answer the nodes that join once the cluster is large.
+func profile(distant bool, nodes int) *memberlist.Config {
+	if nodes <= smallCluster {
+		c := memberlist.DefaultWANConfig()
+		c.GossipInterval, c.ProbeInterval = 0, 30*time.Second
+		return c
+	}
 	if distant {
 		return memberlist.DefaultWANConfig()
 	}
@@ -107,6 +120,7 @@ func startMembers(c *memberlist.Config, t *transport, d *Detector, host, cluster
 		return nil, err
 	}
 	m := &members{list: list, hints: h, join: make(chan netip.AddrPort, 64), done: make(chan struct{}), over: make(chan struct{}), left: make(chan struct{})}
+	m.gossips = c.GossipInterval > 0
 	go m.run()
 	return m, nil
 }
@@ -143,7 +157,9 @@ func (m *members) leave() {
 		close(m.done)
 		go func() {
 			defer close(m.left)
-			_ = m.list.Leave(250 * time.Millisecond) // peers that miss it learn from their detectors
+			if m.gossips {
+				_ = m.list.Leave(250 * time.Millisecond) // peers that miss it learn from their detectors
+			}
 		}()
 	})
 }

@@ -104,7 +104,7 @@ func (s *Service) Start(host, cluster [16]byte) error {
 }
 
 func (s *Service) startLocked() (err error) {
-	if s.members, err = startMembers(profile(s.o.Distant != nil && s.o.Distant()), s.transport, s.detector, s.host, s.cluster); err != nil {
+	if s.members, err = startMembers(profile(s.o.Distant != nil && s.o.Distant(), len(s.o.Peers())), s.transport, s.detector, s.host, s.cluster); err != nil {
 		return err
 	}
 	s.latest.Store(s.members)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 // StatesOptions configure States.
@@ -125,7 +126,7 @@ func (s *States) tick() {
 		return
 	}
 	s.known.self.Heartbeat++
-	s.stop = s.host.AfterFunc(round, s.tick)
+	s.stop = s.host.AfterFunc(pulse.Until(s.host.Now(), round), s.tick)
 	s.mu.Unlock()
 	s.exchange(1)
 }

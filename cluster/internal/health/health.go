@@ -28,6 +28,8 @@ type Host interface {
 // Observation is what a node knows of itself and of its peers at one tick.
 type Observation struct {
 	Disk stall.Status
+	// Rested is how much longer than Interval the node has meant to wait since the last tick (see Monitor.Calm).
+	Rested time.Duration
 	// Epoch is the epoch of the metadata that the node has applied.
 	Epoch uint64
 	// HearsLeader is true if the node is in contact with the leader of the metadata log, or is that leader.
@@ -135,7 +137,7 @@ func (m *Monitor) Tick(o *Observation) *Verdict {
 	now := m.host.Now()
 	var ownDelay time.Duration
 	if !m.ticked.IsZero() {
-		ownDelay = now.Sub(m.ticked) - Interval
+		ownDelay = now.Sub(m.ticked) - Interval - o.Rested
 	}
 	m.ticked = now
 	peers := m.track(o.Peers)
@@ -155,6 +157,19 @@ func (m *Monitor) Tick(o *Observation) *Verdict {
 	}
 	m.verdict.Store(v)
 	return v
+}
+
+// Calm reports whether the last tick has found nothing to watch. If the node has no requests either, the next tick may come later.
+func (m *Monitor) Calm() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, p := range m.peers {
+		if p.needsProbe(m.ticked) || p.reporting {
+			return false
+		}
+	}
+	own := m.self.report
+	return own.Fault == "" && own.HearsLeader && own.Unreached == 0 && len(m.verdict.Load().Suspects) == 0
 }
 
 // track returns the state of each observed peer, and forgets the nodes that are no longer peers.

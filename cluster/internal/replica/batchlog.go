@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"encoding/binary"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
@@ -62,7 +63,8 @@ func (r *Replica) Batches(age time.Duration, f func(coordinator.KeptBatch)) erro
 	}
 	it = row.LiveFilter(it, t, r.opts.Now().Unix())
 	defer it.Close()
-	before := r.opts.Count() - age.Microseconds()
+	// Reading the counter makes the node save its clock, which an idle node should not have to do.
+	before := sync.OnceValue(func() int64 { return r.opts.Count() - age.Microseconds() })
 	for it.NextPartition() {
 		for x := it.NextRow(); x != nil; x = it.NextRow() {
 			for _, c := range x.CellsOf(t.ByName["mutations"].ID) {
@@ -70,7 +72,7 @@ func (r *Replica) Batches(age time.Duration, f func(coordinator.KeptBatch)) erro
 				if version := x.Cell(t.ByName["version"].ID); version != nil {
 					k.At = time.UnixMicro(version.Timestamp)
 				}
-				if c.Timestamp < before {
+				if c.Timestamp < before() {
 					k.Record = append([]byte{}, c.Value...)
 					f(k)
 				}
