@@ -22,7 +22,7 @@ EARLIER_CHART ?= eac56afa
 # make versions runs this build beside each of these earlier releases.
 RELEASED ?= eac56afa 11f918d7
 
-NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate model indexes powercuts sweep abuse multiply instructions \
+NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year model indexes powercuts sweep abuse multiply instructions \
 	clients tutorial sstables encryption stores feeds medusa migrate versions alerts
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
@@ -124,7 +124,7 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 	TEST_TIER=2 $(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
 
 ##@ Long campaigns of generated cases
-.PHONY: fuzz model indexes powercuts sweep simulate simulate-large simulate-migration badweek versions planted abuse multiply
+.PHONY: fuzz model indexes powercuts sweep simulate simulate-large simulate-repair year simulate-migration badweek versions planted abuse multiply
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
@@ -150,6 +150,12 @@ simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind
 
 simulate-large: ## a simulated ring of 200 nodes through a rolling restart, a join and a schema change; CI has 40 nodes (about 8 minutes)
 	SIMULATOR_NODES=200 $(GO) test -tags invariants ./cluster/metadata -run TestLargeRing -count=1 -timeout 0 -v
+
+simulate-repair: ## three nodes through 500 histories of restores, old timestamps, lost files and months of being off
+	TEST_SEEDS=500 $(GO) test -tags invariants ./cluster -run TestRepairedIsTrue -count=1 -timeout 0
+
+year: ## a node and a ring through a year of daily work, after which nothing may have grown by more than 10%
+	$(GO) test ./cluster/internal/agetest -run TestYear -count=1 -timeout 0 -v
 
 simulate-migration: ## a live migration in the simulator, SEEDS (2000) runs
 	TEST_SEEDS=$(SEEDS) $(GO) test -tags invariants ./cluster/migration -run TestSimulatedMigrations -count=1 -timeout 0

@@ -46,6 +46,8 @@ type Options struct {
 	// Hook is called for the file operations of nodes that keep their data in memory. An error from Hook makes the operation fail. Hook
 	// may be nil.
 	Hook func(node int, op vfs.Op, name string) error
+	// Adjust, unless nil, changes the options of each node. Tests use it to give a node their own wall clock or files.
+	Adjust func(node int, o *instance.Options)
 	// Network replaces the network of the machine, unless it is nil.
 	Network Network
 	// WrapDial, unless nil, wraps the function with which a node connects to the other nodes.
@@ -184,6 +186,9 @@ func (r *Ring) grow(p ports) error {
 		}
 	} else {
 		cfg.DataDir = filepath.Join(r.opts.Dir, strconv.Itoa(number))
+	}
+	if r.opts.Adjust != nil {
+		r.opts.Adjust(number, &x.options)
 	}
 	if r.opts.Set != nil {
 		if err := r.opts.Set(cfg); err != nil {
