@@ -1,37 +1,41 @@
 package metadata
 
 import (
+	"slices"
+
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/internal/immutable"
 )
 
 // maxOutcomes limits how many outcomes of commands are remembered. A proposer stops retrying a command long before this many other
 // commands have been applied.
 const maxOutcomes = 1024
 
-// outcomes holds the outcomes of the most recent commands. It is immutable.
-type outcomes struct {
-	byCommand immutable.Map[schema.UUID, *Outcome]
-	byNumber  immutable.Map[int, *Outcome]
-	// next is the number that the next outcome gets in byNumber.
-	next int
-}
+// maxRecent limits how many outcomes are copied for each new one.
+const maxRecent = 32
+
+// outcomes holds the outcomes of the most recent commands, oldest first. It is immutable, and its versions share the list "older".
+type outcomes struct{ older, recent []Outcome }
 
 // This method returns a copy of l that also holds the given outcomes. If there are more than maxOutcomes, the oldest are dropped.
 func (l outcomes) with(more ...Outcome) outcomes {
-	for _, o := range more {
-		if oldest := l.byNumber.At(l.next - maxOutcomes); oldest != nil {
-			l.byCommand, l.byNumber = l.byCommand.Without(oldest.Command), l.byNumber.Without(l.next-maxOutcomes)
-		}
-		l = outcomes{l.byCommand.With(o.Command, &o), l.byNumber.With(l.next, &o), l.next + 1}
+	if l.recent = slices.Concat(l.recent, more); len(l.recent) > maxRecent {
+		l = outcomes{older: l.all()}
 	}
+	l.older = l.older[max(len(l.older)+len(l.recent)-maxOutcomes, 0):]
 	return l
 }
 
 // all returns the remembered outcomes, oldest first.
-func (l outcomes) all() (list []Outcome) {
-	for i := l.next - l.byNumber.Len(); i < l.next; i++ {
-		list = append(list, *l.byNumber.At(i))
+func (l outcomes) all() []Outcome { return slices.Concat(l.older, l.recent) }
+
+// of returns the outcome of a command, or nil.
+func (l outcomes) of(command schema.UUID) *Outcome {
+	for _, list := range [...][]Outcome{l.recent, l.older} {
+		for i := range list {
+			if list[i].Command == command {
+				return &list[i]
+			}
+		}
 	}
-	return list
+	return nil
 }

@@ -76,7 +76,7 @@ func (s *State) Precedes(other *State) bool {
 
 // outcome returns the result of the command with the given id, if the state still remembers it.
 func (s *State) outcome(id schema.UUID) (Outcome, bool) {
-	if o := s.outcomes.byCommand.At(id); o != nil {
+	if o := s.outcomes.of(id); o != nil {
 		return *o, true
 	}
 	return Outcome{}, false
