@@ -43,6 +43,8 @@ type months struct {
 	// lastDeleted holds the timestamp of each key's newest deletion, whatever was restored since.
 	lastDeleted [monthKeys]int64
 	backups     []monthBackup
+	// graceless is true if gc_grace_seconds has been 0 since the last repair.
+	graceless bool
 }
 
 // fates is the model of a table.
@@ -191,6 +193,7 @@ func (m *months) deliverLate() {
 // excuse allows rows to return if the table purges tombstones before their repair.
 func (m *months) excuse() {
 	if m.table.Options.GCGraceSeconds == 0 {
+		m.graceless = true
 		maps.DeleteFunc(m.model.deleted, func(_ int64, spread bool) bool { return !spread })
 	}
 }
@@ -392,8 +395,10 @@ func (m *months) values(n *Node) (values []int64) {
 // round repairs all ranges, and compares the replicas with each other and with the model.
 func (m *months) round() {
 	if kind := m.random.IntN(8); kind < 2 {
-		m.note("repair, full: %t", kind == 0)
-		m.repair(admin.RepairOptions{Full: kind == 0}, "successfully")
+		// An incremental repair cannot find a repaired row whose tombstone was purged before any repair.
+		full := kind == 0 || m.graceless
+		m.note("repair, full: %t", full)
+		m.repair(admin.RepairOptions{Full: full}, "successfully")
 	} else {
 		m.note("scheduled repair")
 		for _, n := range m.nodes {
@@ -403,6 +408,7 @@ func (m *months) round() {
 			}
 		}
 	}
+	m.graceless = m.table.Options.GCGraceSeconds == 0
 	got := m.values(m.nodes[0])
 	for _, n := range m.nodes[1:] {
 		if other := m.values(n); !slices.Equal(got, other) {

@@ -50,6 +50,7 @@ func start(t *testing.T, disk *vfs.Mem, now time.Time) *Log {
 	_, err = e.Replay(schema.SnapshotOf(local))
 	must(t, err)
 	g := &Log{Engine: e, Table: local, Partitioner: token.Murmur3{}, Clock: clock.New(clock.Options{Now: func() time.Time { return now }})}
+	g.Exists = func(schema.UUID) bool { return false }
 	must(t, g.Load(t.Context()))
 	return g
 }
