@@ -1,7 +1,6 @@
 package tableevents
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -23,29 +22,38 @@ func (g *Log) Forget(table schema.UUID) {
 	if !g.Records()[Dropped].Has(table) { // a node without peers records no drops
 		_ = g.remove(table, Truncated, TruncationBegun, TruncationCompleted)
 	}
-	if g.drops.Add(1)%dropsKept == 0 {
+	if g.Clock.Count() >= g.forgetDue.Load() {
 		g.forgetOldDrops()
 	}
 }
 
-// oldDrops returns the tables whose drop need not be remembered any longer.
-func (g *Log) oldDrops(f Records) map[schema.UUID]bool {
-	old := map[schema.UUID]bool{}
-	newestFirst := slices.SortedFunc(f[Dropped].Keys(), func(a, b schema.UUID) int { return cmp.Compare(f.Millis(Dropped, b), f.Millis(Dropped, a)) })
-	for _, id := range newestFirst[min(dropsKept, len(newestFirst)):] {
-		if g.Clock.Count()/1000-f.Millis(Dropped, id) > dropKept.Milliseconds() {
-			old[id] = true
-		}
+// outdated returns a function that reports whether a record in f can be forgotten, because its table was dropped long ago.
+func (g *Log) outdated(f Records) func(Kind, schema.UUID) bool {
+	old := g.Clock.Count()/1000 - dropKept.Milliseconds()
+	var times []int64
+	for id := range f[Dropped].Keys() {
+		times = append(times, f.Millis(Dropped, id))
 	}
-	return old
+	slices.Sort(times)
+	return func(kind Kind, id schema.UUID) bool {
+		at := f.Millis(Dropped, id)
+		if kind == Dropped && (len(times) <= dropsKept || at >= times[len(times)-dropsKept]) {
+			return false
+		}
+		return at != 0 && at < old && !g.Exists(id)
+	}
 }
 
 // forgetOldDrops ignores errors, because a full disk must not stop the start. The next start tries again.
 func (g *Log) forgetOldDrops() {
-	for id := range g.oldDrops(g.Records()) {
-		if !g.Exists(id) {
-			_ = g.remove(id, pinned, Imported, ImportSorted, ImportRepaired, Truncated, TruncationBegun, TruncationCompleted)
+	g.forgetDue.Store(g.Clock.Count() + (dropKept / 10).Microseconds())
+	f := g.Records()
+	outdated := g.outdated(f)
+	for _, kind := range []Kind{pinned, Imported, ImportSorted, ImportRepaired, Truncated, TruncationCompleted, TruncationBegun, Dropped} {
+		for id := range f[kind].Keys() {
+			if outdated(kind, id) {
+				_ = g.remove(id, kind)
+			}
 		}
-		_ = g.remove(id, Dropped)
 	}
 }

@@ -49,8 +49,8 @@ type Log struct {
 	// This map holds the newest repair that other nodes have reported for each table. The key is the table's id, and the value is the
 	// repair's time.Time.
 	elsewhere sync.Map
-	// drops counts the calls of Forget.
-	drops atomic.Int64
+	// forgetDue is the value of the node's counter from which a drop makes the Log forget old drops again.
+	forgetDue atomic.Int64
 }
 
 func (g *Log) column() schema.ColumnID { return g.Table.ByName["truncated_at"].ID }

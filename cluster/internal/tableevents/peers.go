@@ -35,17 +35,16 @@ func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Nod
 func (g *Log) Learn(theirs Records) (err error) {
 	first := min(cmp.Or(g.Records().Millis(TruncationBegun, schema.UUID{}), g.started), g.started)
 	// Otherwise the nodes would keep teaching each other the records that they have forgotten.
-	old := g.oldDrops(theirs)
-	matters := func(id schema.UUID) bool { return !old[id] || g.Exists(id) }
+	outdated := g.outdated(theirs)
 	for _, kind := range []Kind{Truncated, Dropped} {
 		for id := range theirs[kind].Keys() {
-			if g.Records().Millis(kind, id) == 0 && matters(id) {
+			if g.Records().Millis(kind, id) == 0 && !outdated(kind, id) {
 				err = errors.Join(err, g.Note(kind, min(theirs.Millis(kind, id), first), id))
 			}
 		}
 	}
 	for id := range theirs[TruncationCompleted].Keys() {
-		if at := theirs.Moment(TruncationCompleted, id); at.after(g.Records().Moment(TruncationCompleted, id)) && matters(id) {
+		if at := theirs.Moment(TruncationCompleted, id); at.after(g.Records().Moment(TruncationCompleted, id)) && !outdated(TruncationCompleted, id) {
 			err = errors.Join(err, g.NoteMoment(TruncationCompleted, at, id))
 		}
 	}
