@@ -45,6 +45,8 @@ type months struct {
 	backups     []monthBackup
 	// graceless is true if gc_grace_seconds has been 0 since the last repair.
 	graceless bool
+	// imported is true if a node has imported SSTables since the last repair.
+	imported bool
 }
 
 // fates is the model of a table.
@@ -312,6 +314,7 @@ func (m *months) backup() monthBackup {
 
 func (m *months) load(b monthBackup, nodes ...*Node) {
 	m.note("import %s", b.dir)
+	m.imported = true
 	for _, n := range nodes {
 		o := transfer.ImportOptions{Copy: true, KeepRepaired: m.random.IntN(2) == 0}
 		if _, err := n.engine.Transfers().ImportFolder(m.t.Context(), m.table.ID, b.dir, o); err != nil {
@@ -362,6 +365,9 @@ func (m *months) loseFile() {
 	}
 	lost := files[m.random.IntN(len(files))]
 	m.note("lose %s", lost)
+	if m.imported { // if the file has the last copy of a tombstone, the deleted row looks like one that the operator has restored
+		maps.DeleteFunc(m.model.deleted, func(_ int64, spread bool) bool { return spread })
+	}
 	n.engine.Cache().Clear()
 	m.must(m.machines[n.self.Internode].fs.Remove(lost + sstable.CompData))
 	if m.random.IntN(2) == 0 {
@@ -408,7 +414,7 @@ func (m *months) round() {
 			}
 		}
 	}
-	m.graceless = m.table.Options.GCGraceSeconds == 0
+	m.graceless, m.imported = m.table.Options.GCGraceSeconds == 0, false
 	got := m.values(m.nodes[0])
 	for _, n := range m.nodes[1:] {
 		if other := m.values(n); !slices.Equal(got, other) {

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"math"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -74,6 +75,12 @@ func TestArrivals(t *testing.T) {
 	expect("a scrub", unknown)
 	mustApply(t, e, gone(a, 2, 40))
 	expect("a tombstone that can be purged before its repair", unknown)
+	mustFlush(t, e)
+	must(e.Compactions().Major(t.Context(), a.ID, false))
+	patient := *a
+	patient.Options.GCGraceSeconds = math.MaxInt32
+	e.SetSchema(snapshotOf(&patient))
+	expect("a tombstone that was purged before the grace was raised", unknown)
 	must(e.Truncate(a.ID, nil))
 	expect("a truncation", unknown)
 	expect("nothing", arrivals.Nothing)

@@ -163,7 +163,7 @@ var allowedImports = map[string]string{
 		"storage/sstable storage/table",
 	"storage/internal/tabletest": "cql/schema cql/token cql/types storage/folder storage/internal/background storage/manifest storage/request storage/row " +
 		"storage/table storage/vfs",
-	"storage/table": "cql/guardrail internal/latency cql/schema cql/token cql/types storage/attached storage/commitlog storage/compaction " +
+	"storage/table": "cql/guardrail internal/latency cql/schema cql/token cql/types storage/attached storage/commitlog storage/compaction storage/merge " +
 		"storage/folder storage/internal/background storage/internal/cache storage/internal/index storage/internal/interval " +
 		"storage/internal/memtable storage/manifest storage/request storage/row storage/sstable storage/vfs",
 	"storage/folder":              "storage/crypt cql/schema storage/commitlog storage/format storage/internal/background storage/manifest storage/sstable storage/vfs",

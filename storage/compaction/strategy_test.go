@@ -200,7 +200,9 @@ func TestNext(t *testing.T) {
 			for id := range strings.FieldsSeq(c.running) {
 				v.Running["nb-"+id+"-big"] = true
 			}
-			if got := told(NewStrategies(with(c.opts)).Next(v)); got != c.want {
+			s := NewStrategies(with(c.opts))
+			s.idle.rested = math.MaxInt64 // Cassandra has no compaction for idle tables
+			if got := told(s.Next(v)); got != c.want {
 				t.Errorf("picked %s, want %s", got, c.want)
 			}
 		})
