@@ -33,6 +33,7 @@ type aging struct {
 	synced [3]atomic.Pointer[string]
 	// figures holds one value for each day, by the name of what was measured.
 	figures map[string][]float64
+	heaps   []int64
 }
 
 func start(t *testing.T, nodes int, settings string) *aging {
@@ -174,7 +175,9 @@ func (a *aging) measure() {
 			files, size = files+1, size+info.Size
 		})
 	}
-	a.note("bytes of heap", float64(heap))
+	// Pending timers keep a killed node in the test's heap for a while, so the lowest value of the last ten days counts.
+	a.heaps = append(a.heaps[max(len(a.heaps)-9, 0):], heap)
+	a.note("bytes of heap", float64(slices.Min(a.heaps)))
 	a.note("goroutines", float64(runtime.NumGoroutine()))
 	a.note("files and folders", float64(files))
 	a.note("bytes on disk", float64(size))
