@@ -10,7 +10,7 @@ import (
 
 // adopting implements table.Events.Adopting. It calls Hooks.Pin for the tombstones in imported or streamed SSTables.
 func (e *Engine) adopting(st *table.Store, added []*compaction.Table) (arrived func(), err error) {
-	from := int64(row.NoLocal)
+	from := row.NoLocal
 	for _, t := range added {
 		if from = min(from, t.Stats().PurgeableAfter()); t.Repaired() {
 			from = 0
