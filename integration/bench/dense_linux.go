@@ -359,7 +359,7 @@ var strategies = []struct{ name, options string }{
 	{"stcs", "'class': 'SizeTieredCompactionStrategy'"},
 	{"lcs", "'class': 'LeveledCompactionStrategy'"},
 	{"ucs", "'class': 'UnifiedCompactionStrategy'"},
-	{"twcs", "'class': 'TimeWindowCompactionStrategy', 'compaction_window_unit': 'MINUTES', 'compaction_window_size': 1"},
+	{"twcs", "'class': 'TimeWindowCompactionStrategy', 'compaction_window_unit': 'MINUTES', 'compaction_window_size': 2"},
 }
 
 // writes has each server take the same writes at the same rate, beside reads of the rows so far. The bytes are counted when
