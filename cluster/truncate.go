@@ -97,8 +97,11 @@ func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 func (tr *truncator) sendViewUpdates(to *ring.Node, view schema.UUID, record []byte, done func(error)) {
 	flying := tr.coord.Depart()
 	end := func(_ []byte, err error) {
-		flying.Add(-1)
-		done(err)
+		if flying.Add(-1); err != nil {
+			go done(err) // it may store a batch, and the goroutine that reports timeouts must not wait for the disk
+			return
+		}
+		done(nil)
 	}
 	if tr.coord.Truncating(view) {
 		end(nil, messaging.ErrUnreachable)

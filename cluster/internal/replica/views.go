@@ -2,7 +2,9 @@ package replica
 
 import (
 	"slices"
+	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -38,7 +40,10 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 			send(to, m)
 		}
 	}
-	spread := r.spreadRemovals(base, changes)
+	spread, complete := r.spreadRemovals(base, changes)
+	if !complete {
+		here = append(here, r.batch(r.opts.NewID(), request.EncodeMutations(nil, changes)))
+	}
 	if len(parcels) == 0 {
 		return here, spread
 	}
@@ -63,14 +68,14 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 }
 
 // spreadRemovals returns a function that also sends view updates to the other live view replicas of this data center. It returns nil if no
-// update removes a row.
+// update removes a row. The result "complete" is false if such a replica is down, so that the caller must store the updates as a batch.
 //
 // After a failed write, this node may be the only base replica that had the old base row. Even so, read repairs may have copied the
-// matching view row to all view replicas. Only this node then knows that those copies must be removed. The extra updates are sent only
-// once. If they get lost, a repair of the view removes the row.
-func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) func() {
-	if !slices.ContainsFunc(changes, removesRow) {
-		return nil
+// matching view row to all view replicas. Only this node then knows that those copies must be removed. An extra update that is not
+// acknowledged is stored as a batch. Storing each one in advance would make every change of a view's key dearer.
+func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) (spread func(), complete bool) {
+	if complete = true; !slices.ContainsFunc(changes, removesRow) {
+		return nil, complete
 	}
 	var nodes []*ring.Node
 	var records [][]request.Mutation
@@ -81,7 +86,11 @@ func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) f
 		}
 		partners := r.partners(p, base, m.Token)
 		for _, n := range r.near(p, m.Token) {
-			if partners == nil || ring.Has(partners, n.ID) || !r.opts.Alive(n) {
+			if partners == nil || ring.Has(partners, n.ID) {
+				continue
+			}
+			if !r.opts.Alive(n) {
+				complete = false
 				continue
 			}
 			if !slices.Contains(nodes, n) {
@@ -92,13 +101,21 @@ func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) f
 		}
 	}
 	if nodes == nil {
-		return nil
+		return nil, complete
 	}
+	// A batch gets the time of the write, so that a TRUNCATE during the wait for the answer makes it obsolete.
+	made, at := time.UnixMicro(r.opts.Count()), r.opts.Now()
 	return func() {
 		for i, n := range nodes {
-			r.opts.Send(n, records[i][0].Table.ID, request.EncodeMutations(nil, records[i]), func(error) {})
+			record := request.EncodeMutations(nil, records[i])
+			r.opts.Send(n, records[i][0].Table.ID, record, func(err error) {
+				if err != nil && complete {
+					// If this fails too, a repair of the view removes the row.
+					_ = r.Apply([]request.Mutation{r.batchRow(coordinator.KeptBatch{ID: r.opts.NewID(), Made: made, At: at, Record: record})})
+				}
+			})
 		}
-	}
+	}, complete
 }
 
 // removesRow reports whether a view update deletes its row or expires the row's liveness marker.

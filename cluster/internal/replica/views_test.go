@@ -111,12 +111,18 @@ func TestViews(t *testing.T) {
 }
 
 // TestViewWithoutReplica changes a row at QUORUM while a replica is down. Of the other two, only one has the old row.
-func TestViewWithoutReplica(t *testing.T) { changeRareRow(t, true) }
+func TestViewWithoutReplica(t *testing.T) { changeRareRow(t, true, 0) }
 
 // TestViewOfFailedWrite changes a row that only one replica has ever had, and that a read has spread in the view.
-func TestViewOfFailedWrite(t *testing.T) { changeRareRow(t, false) }
+func TestViewOfFailedWrite(t *testing.T) { changeRareRow(t, false, 0) }
 
-func changeRareRow(t *testing.T, crash bool) {
+// TestViewOfCutOffReplica changes such a row while the replica's messages get lost, before and after it takes its peers for down.
+func TestViewOfCutOffReplica(t *testing.T) {
+	changeRareRow(t, false, time.Millisecond)
+	changeRareRow(t, false, 20*time.Second)
+}
+
+func changeRareRow(t *testing.T, crash bool, cutOff time.Duration) {
 	for seed := range uint64(12) {
 		r := newRing(t, seed, 6, 3)
 		key := intBytes(int(seed))
@@ -164,6 +170,12 @@ func changeRareRow(t *testing.T, crash bool) {
 			write(2, on(1))
 		}
 		r.world.Run(3 * time.Second)
+		if cutOff > 0 {
+			r.world.Faults.Drop = 1
+			r.world.Run(cutOff)
+			write(2, on(0))
+			r.recover()
+		}
 		if write(2, on(0), on(2)); showing() > 1 {
 			t.Errorf("seed %d: a quorum of the view still has the old row", seed)
 		}
