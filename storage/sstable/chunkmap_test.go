@@ -130,6 +130,19 @@ func TestOneReadForRow(t *testing.T) {
 	}
 }
 
+// TestNoReadAheadBackwards moves a window backwards, as a reversed read does. It must not read again the chunks that it has left behind.
+func TestNoReadAheadBackwards(t *testing.T) {
+	fs := newMem(t)
+	pairsOf(t, fs, pairTable(), 100, 5000)
+	pages := mustOpen(t, fs, "d", writerDesc, OpenOptions{Cache: cache.New(1)}).data.pages
+	w := pages.window()
+	for at := pages.length - 1; at >= 0; at -= pages.step {
+		if _, err := w.bytes(at, 1); err != nil || w.run != nil {
+			t.Fatalf("at %d: has read ahead: %t, error: %v", at, w.run != nil, err)
+		}
+	}
+}
+
 // TestShortcutsYield checks that a Shortcut gives its memory up if it is not used, or if metadata need the room.
 func TestShortcutsYield(t *testing.T) {
 	b, file := NewBudget(BudgetOptions{Limit: 100 << 10}), &Reader{}

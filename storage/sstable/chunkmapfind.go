@@ -35,7 +35,7 @@ func (f *Finder) findByMap(v *Projection, m *chunkMap, sliced bool) (verdict, er
 				return askIndex, nil
 			}
 		}
-		f.w.until = int64(next+1) * m.step
+		f.w.expected = int64(next+1) * m.step
 	}
 	// A chunk in the cache is probably read often. Then it pays to get the block index into the key cache.
 	if sliced && entry&hasWide != 0 && r.cache.Page(r.data.pages.id, base/r.data.chunk) != nil {

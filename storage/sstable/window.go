@@ -160,9 +160,10 @@ type window struct {
 	// between two pages.
 	latest, before heldPage
 	raw            rawReader
-	// until is the position up to which the reader expects to need the data. run holds the stored chunks that were read ahead for that.
-	until int64
-	run   *rawReader
+	// expected is the position up to which the reader expects to need the data, and until also covers the current call of window.bytes. run
+	// holds the stored chunks that were read ahead for that.
+	expected, until int64
+	run             *rawReader
 	// chunks is the most recently used block of the chunks' offsets or checksums.
 	chunks numberBlock
 	c      cursor // the cursor returned by at
@@ -178,7 +179,7 @@ const scanAhead = 256 << 10
 func (w *window) open(p *paged, chance float64) {
 	w.p, w.moving, w.chance, w.ahead = p, p.cache == nil, chance, 0
 	w.buf, w.base, w.mine, w.raw.f = nil, 0, false, nil
-	if w.until = 0; w.run != nil {
+	if w.expected = 0; w.run != nil {
 		w.endRun()
 	}
 	w.latest.b, w.before.b, w.chunks.of, w.chunks.b = nil, nil, nil, nil
@@ -224,7 +225,7 @@ func (w *window) bytes(pos int64, n int) ([]byte, error) {
 	if w.moving {
 		return w.move(pos, end)
 	}
-	w.until = max(w.until, end)
+	w.until = max(w.expected, end)
 	i := pos / w.p.step
 	b, mine, err := w.page(i)
 	if err != nil {
