@@ -58,6 +58,7 @@ var fixed = func() map[string]string {
 
 // Cluster is the set of nodes that a test has started.
 type Cluster struct {
+	ring  *localring.Ring
 	nodes []*Node
 	t     testing.TB
 	// This flag is set when the test has ended. No failure may be reported to t after that.
@@ -90,7 +91,7 @@ func Start(t testing.TB, with ...Option) *Cluster {
 	if err != nil {
 		t.Fatalf("helenustest: %v", err)
 	}
-	c := &Cluster{t: t}
+	c := &Cluster{ring: ring, t: t}
 	t.Cleanup(func() {
 		out.end() // do not log the shutdown
 		c.ended.Store(true)
@@ -137,11 +138,11 @@ func (n *Node) Address() string { return n.node.Address().String() }
 // Kill ends the node as when its process is killed. Clients and other nodes lose their connections, and cannot make new ones.
 func (n *Node) Kill() { n.cluster.failed("killing "+n.Address(), n.node.Kill()) }
 
-// Revive starts a killed node again, with its data, and returns when clients can connect.
+// Revive starts a killed node again, with its data. It returns when clients can connect and the other nodes see the node as up.
 func (n *Node) Revive() {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	n.cluster.failed("reviving "+n.Address(), n.node.Start(ctx))
+	n.cluster.failed("reviving "+n.Address(), n.cluster.ring.Revive(ctx, n.node))
 }
 
 // CutOff cuts the connections between the node and the other nodes, as when a cable is pulled. Clients still reach it. The other nodes notice

@@ -259,6 +259,32 @@ func (r *Ring) Reached(x *Node) (others []*Node) {
 	return others
 }
 
+// reunionWait is how long Revive waits for the nodes to see each other as up.
+const reunionWait = 5 * time.Second
+
+// Revive starts a killed node, and waits until it and the other nodes see each other as up, so that the next statement can use all
+// replicas. It is no error if that wait runs out, because a test may have made another node too slow to answer.
+func (r *Ring) Revive(ctx context.Context, x *Node) error {
+	if x.Runs() {
+		return nil
+	}
+	if err := x.Start(ctx); err != nil {
+		return err
+	}
+	isApart := func(other *Node) bool {
+		if other == x || !x.Runs() || !other.Runs() || other.IsCutOff() {
+			return false
+		}
+		return !slices.Contains(r.Reached(x), other) || !slices.Contains(r.Reached(other), x)
+	}
+	for deadline := time.Now().Add(reunionWait); slices.ContainsFunc(r.Nodes, isApart) && time.Now().Before(deadline); {
+		if err := backoff.Sleep(ctx, 5*time.Millisecond); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Add starts one more node, which takes over its share of the data.
 func (r *Ring) Add(ctx context.Context) (*Node, error) {
 	taken, err := r.takeFor(r.last + 1)

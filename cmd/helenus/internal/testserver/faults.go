@@ -9,11 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/localring"
-	"github.com/helenusdb/helenus/internal/backoff"
 )
-
-// reunionWait is how long a revival waits for the nodes to see each other as up.
-const reunionWait = 5 * time.Second
 
 // delays holds the requests that take a delay after the node's index.
 var delays = map[string]func(*localring.Node, time.Duration){
@@ -42,7 +38,9 @@ func (s *server) changeNode(ctx context.Context, verb string, args []string) err
 	case verb == "kill":
 		return node.Kill()
 	case verb == "revive":
-		return s.db.revive(ctx, node)
+		starting, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
+		return s.db.ring.Revive(starting, node)
 	case verb == "heal":
 		node.Heal()
 	case !node.Runs():
@@ -55,28 +53,6 @@ func (s *server) changeNode(ctx context.Context, verb string, args []string) err
 			return fmt.Errorf("expected a delay of zero or more, such as 500ms, not %q", args[1])
 		}
 		setDelay(node, delay)
-	}
-	return nil
-}
-
-// revive starts a killed node, and waits until it and the other nodes see each other as up, so that the test's next statement can use all
-// replicas. It is no error if that wait runs out, because the test may have made another node too slow to answer.
-func (db *database) revive(ctx context.Context, node *localring.Node) error {
-	starting, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	if err := node.Start(starting); err != nil {
-		return err
-	}
-	isApart := func(other *localring.Node) bool {
-		if other == node || !other.Runs() || other.IsCutOff() {
-			return false
-		}
-		return !slices.Contains(db.ring.Reached(node), other) || !slices.Contains(db.ring.Reached(other), node)
-	}
-	for deadline := time.Now().Add(reunionWait); slices.ContainsFunc(db.ring.Nodes, isApart) && time.Now().Before(deadline); {
-		if err := backoff.Sleep(ctx, 5*time.Millisecond); err != nil {
-			return err
-		}
 	}
 	return nil
 }
