@@ -22,15 +22,27 @@ import (
 // connect returns a session with timeouts suited to tests.
 func connect(t testing.TB, addresses ...string) *gocql.Session {
 	t.Helper()
-	c := gocql.NewCluster(addresses...)
-	c.Timeout, c.ConnectTimeout, c.ReconnectInterval = 10*time.Second, 10*time.Second, 100*time.Millisecond
-	c.Logger = gocql.NewLogger(gocql.LogLevelNone)
 	// gocql identifies nodes by their IP address. If the nodes share one address, the loss of any node can make gocql give up on all of
 	// them. So the session then talks to the first node alone, as docs/embedding.md advises.
 	if len(addresses) > 1 && strings.HasPrefix(addresses[1], "127.0.0.1:") {
-		c.Hosts, c.DisableInitialHostLookup = addresses[:1], true
-		c.Events.DisableNodeStatusEvents, c.Events.DisableTopologyEvents = true, true
+		return connectOnly(t, addresses[0])
 	}
+	return open(t, gocql.NewCluster(addresses...))
+}
+
+// connectOnly returns a session that sends all requests to one node.
+func connectOnly(t testing.TB, address string) *gocql.Session {
+	t.Helper()
+	c := gocql.NewCluster(address)
+	c.HostFilter, c.DisableInitialHostLookup = gocql.WhiteListHostFilter(strings.Split(address, ":")[0]), true
+	c.Events.DisableNodeStatusEvents, c.Events.DisableTopologyEvents = true, true
+	return open(t, c)
+}
+
+func open(t testing.TB, c *gocql.ClusterConfig) *gocql.Session {
+	t.Helper()
+	c.Timeout, c.ConnectTimeout, c.ReconnectInterval = 10*time.Second, 10*time.Second, 100*time.Millisecond
+	c.Logger = gocql.NewLogger(gocql.LogLevelNone)
 	s, err := c.CreateSession()
 	if err != nil {
 		t.Fatal(err)
@@ -125,7 +137,8 @@ func TestCloseUnderLoad(t *testing.T) {
 func TestRing(t *testing.T) {
 	t.Parallel()
 	ring := helenustest.Start(t, helenustest.Nodes(3))
-	s := connect(t, ring.Addresses()...)
+	// gocql does not retry, and may send a request to a killed node before it notices the closed connection.
+	s := connectOnly(t, ring.Address())
 	prepare(t, s, 3)
 	const rows = 100
 	for i := range rows {
@@ -149,7 +162,7 @@ func TestRing(t *testing.T) {
 	}
 	node.Revive()
 	node.Revive()
-	alone := connect(t, node.Address())
+	alone := connectOnly(t, node.Address())
 	for i := range 2 * rows {
 		harness.AwaitSuccess(t, func() error { return read(alone, i, gocql.All) })
 	}
@@ -246,14 +259,7 @@ func TestReviveAlone(t *testing.T) {
 func TestCutOff(t *testing.T) {
 	t.Parallel()
 	ring := helenustest.Start(t, helenustest.Nodes(3), helenustest.Setting("write_request_timeout", "500ms"))
-	c := gocql.NewCluster(ring.Address())
-	c.HostFilter = gocql.WhiteListHostFilter(strings.Split(ring.Address(), ":")[0])
-	c.Timeout = 10 * time.Second
-	s, err := c.CreateSession()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer start.CloseSession(s)
+	s := connectOnly(t, ring.Address())
 	prepare(t, s, 3)
 	ring.Node(0).CutOff()
 	if err := write(s, 1, gocql.Quorum); err == nil {

@@ -1,15 +1,16 @@
 package ring
 
 import (
-	"fmt"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // hasty returns a session that never retries, which is gocql's default.
@@ -26,8 +27,10 @@ func hasty(t *testing.T, r *start.Ring) *gocql.Session {
 }
 
 // TestRollingRestart stops and starts one node after the other under load, RING_RESTARTS times (2). No operation at
-// QUORUM fails with the default policies of the Python driver. gocql does not retry by default, so very few of its
-// requests may fail, and those must succeed on a retry.
+// QUORUM fails with the default policies of the Python driver. No node answers gocql with an error or a wrong value.
+//
+// gocql does not retry by default, so it loses a request that meets a closed connection. A node avoids that by closing while its clients are
+// silent, but a client that waits for a processor seems silent too. So only the third tier limits the number of lost requests.
 func TestRollingRestart(t *testing.T) {
 	rounds := number(t, "RING_RESTARTS", 2)
 	r := newRing(t)
@@ -40,17 +43,18 @@ func TestRollingRestart(t *testing.T) {
 	var stop atomic.Bool
 	var wg sync.WaitGroup
 	var done, again atomic.Int64
-	// insist retries a failed operation once. It waits first, because the driver briefly keeps handing out closed
-	// connections.
+	// insist repeats a lost request until it succeeds, because the driver briefly keeps handing out closed connections.
 	insist := func(f func() error) {
 		done.Add(1)
 		first := f()
 		if first == nil {
 			return
 		}
+		if _, answered := errors.AsType[gocql.RequestError](first); answered || errors.Is(first, gocql.ErrNotFound) {
+			t.Error(first)
+		}
 		again.Add(1)
-		time.Sleep(50 * time.Millisecond)
-		if err := f(); err != nil {
+		if err := harness.Poll(f); err != nil {
 			t.Errorf("%v, and then %v", first, err)
 		} else {
 			t.Logf("sent again: %v", first)
@@ -65,7 +69,7 @@ func TestRollingRestart(t *testing.T) {
 					v := 0
 					err := s.Query("SELECT v FROM rolling.t WHERE k = ?", k).Scan(&v)
 					if err == nil && v != i {
-						err = fmt.Errorf("row %d is %d, and was written as %d", k, v, i)
+						t.Errorf("row %d is %d, and was written as %d", k, v, i)
 					}
 					return err
 				})
@@ -95,7 +99,7 @@ func TestRollingRestart(t *testing.T) {
 		python.expect(t, "Python", "written, 0 failed")
 	}
 	t.Logf("%d operations, of which %d were sent again", done.Load(), again.Load())
-	if stops := int64(rounds * len(r.Nodes)); again.Load() > 2*stops {
+	if stops := int64(rounds * len(r.Nodes)); harness.ByTier(false, false, true) && again.Load() > 2*stops {
 		t.Errorf("%d requests were lost when %d nodes stopped", again.Load(), stops)
 	}
 }
