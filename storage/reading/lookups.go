@@ -2,6 +2,7 @@ package reading
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 
 	"github.com/helenusdb/helenus/cql/token"
@@ -225,6 +226,7 @@ func (s *lookups) lookupTable(i int, key []byte, slices []row.Slice, reversed bo
 	s.find[i].Meter(&s.meter)
 	s.find[i].Pick(s.read.Picker)
 	s.find[i].Spare(s.read.BypassCache)
+	s.find[i].Limit(cmp.Or(s.read.PartitionLimit, s.read.RowLimit))
 	p, err := s.find[i].Lookup(t.Projection, key, slices, reversed)
 	if err != nil {
 		s.err = s.wrap(err)

@@ -130,6 +130,34 @@ func TestOneReadForRow(t *testing.T) {
 	}
 }
 
+// TestOneReadForSlice reads 50 rows, which span several chunks, from the middle of a partition. The partition's head takes another read.
+func TestOneReadForSlice(t *testing.T) {
+	table := newSchemas(t).table(t, "t", "CREATE TABLE ks.t (k int, c int, v blob, PRIMARY KEY (k, c))")
+	wide := writtenPartition{p: row.Partition{Key: int32s(1)[0], Deletion: row.Live}}
+	for c := range int32(500) {
+		cells := []row.Cell{{Column: table.ByName["v"].ID, Value: make([]byte, 1000), Local: row.NoLocal}}
+		wide.list = append(wide.list, row.Unfiltered{Row: &row.Row{Clustering: int32s(c), Liveness: row.NoLiveness, Deletion: row.Live, Cells: cells}})
+	}
+	fs := countReads(newMem(t))
+	writeSorted(t, fs, writerDesc, WriterOptions{Table: table}, []writtenPartition{wide})
+	r := mustOpen(t, fs, "d", writerDesc, OpenOptions{Cache: cache.New(1)})
+	withMap(t, r)
+	for limit, end := range map[int]row.Bound{50: row.All.End, 0: {Values: int32s(251)}} {
+		var f Finder
+		f.Limit(limit)
+		fs.take()
+		p, err := f.Lookup(r.Self(), wide.p.Key, []row.Slice{{Start: row.Bound{Values: int32s(200)}, End: end}}, false)
+		for i := range 50 {
+			if err != nil || p.Rows.Next() == nil {
+				t.Fatal(i, err)
+			}
+		}
+		if got := fs.take()[CompData]; got != 2 || f.w.expected > 270_000 {
+			t.Errorf("with the limit %d, the slice takes %d reads, up to byte %d", limit, got, f.w.expected)
+		}
+	}
+}
+
 // TestNoReadAheadBackwards moves a window backwards, as a reversed read does. It must not read again the chunks that it has left behind.
 func TestNoReadAheadBackwards(t *testing.T) {
 	fs := newMem(t)

@@ -29,6 +29,7 @@ type Finder struct {
 	k        sought
 	e        cache.Entry
 	excluded bool
+	rowLimit int
 }
 
 // Meter makes all further lookups charge the given meter for the memory of large rows.
@@ -42,6 +43,9 @@ func (f *Finder) Meter(m *row.Meter) {
 // Pick lets further lookups skip those cells of large rows that the given Picker does not need. After a call with nil, lookups return all
 // cells again.
 func (f *Finder) Pick(p *row.Picker) { f.d.picker = p }
+
+// Limit says after how many rows the reader will probably stop, so that further lookups read no further ahead. 0 means no limit.
+func (f *Finder) Limit(rows int) { f.rowLimit = rows }
 
 // Spare controls whether later lookups leave the cache unchanged. After Spare(true), lookups add neither pages nor keys to the cache.
 func (f *Finder) Spare(on bool) { f.w.sparing, f.iw.sparing = on, on }
@@ -232,8 +236,22 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 		blocks = &f.whole
 	}
 	f.s.start(v, &f.p, blocks, slices, reversed)
+	if e.Index != notIndexed && r.chunkMap.part.value.Load() != nil { // the map is a sign that the chunks are not cached
+		f.s.readAhead = r.bytesOfRows(f.rowLimit)
+	}
 	f.p.slices = &f.s
 	return &f.p, nil
+}
+
+// sliceAhead limits the bytes that a lookup reads ahead at the start of a slice.
+const sliceAhead = 128 << 10
+
+// bytesOfRows estimates the size of so many rows, up to sliceAhead. 0 stands for any number of rows.
+func (r *Reader) bytesOfRows(rows int) int64 {
+	if all := r.Statistics().Stats.Rows; rows > 0 && rows < sliceAhead && all > 0 {
+		return min(r.data.length/all*int64(rows), sliceAhead)
+	}
+	return sliceAhead
 }
 
 // locate opens the partition of the key f.k, which the key cache does not know. The result ok is false if the SSTable lacks the key.

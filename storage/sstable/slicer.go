@@ -14,6 +14,8 @@ type slicer struct {
 	blocks   blockIndex
 	slices   []cuts
 	reversed bool
+	// readAhead is how many bytes after the first block of a slice will probably be needed, or 0.
+	readAhead int64
 	// i is the index of the current slice. In reverse order it counts down from len(slices).
 	i      int
 	inside bool
@@ -68,6 +70,7 @@ func (s *slicer) seek(c row.Cut) {
 	if len(c.Values) == 0 && !c.After {
 		// The slice begins at the start of the partition, so there is nothing to skip.
 		s.begun = true
+		s.expect(s.p.pos - s.p.start)
 		return
 	}
 	b, err := s.blocks.floor(c)
@@ -80,6 +83,17 @@ func (s *slicer) seek(c row.Cut) {
 	}
 	s.begun, s.ahead, s.ended, s.open = true, false, false, b.open
 	s.p.seek(b.start)
+	s.expect(b.end)
+}
+
+// expect lets one disk read fetch the chunks of the current slice, which begins at the given offset in the partition or just before it.
+func (s *slicer) expect(from int64) {
+	if s.readAhead == 0 {
+		return
+	}
+	var last block
+	last, s.p.err = s.blocks.floor(s.slices[s.i].end)
+	s.p.w.expected = s.p.start + min(from+s.readAhead, last.end)
 }
 
 // forward implements partition.next for reading in the order of the file.
