@@ -33,8 +33,8 @@ const (
 	NoFlush Evidence = iota
 	// SomeFlush means that there is a sign, which a compaction or one of Cassandra's own flushes could also have left.
 	SomeFlush
-	// OwnFlush means that the live migration's witness, a prepared statement with the snapshot's tag, was flushed while the snapshot was
-	// taken. Cassandra flushes that small table by itself only once an hour.
+	// OwnFlush means that the live migration's witness, a prepared statement with the snapshot's tag, was flushed while the snapshot's
+	// command waited for that table.
 	OwnFlush
 )
 
@@ -45,6 +45,7 @@ const (
 // tables are taken to come from one command.
 func (n *Node) Flushed(ctx context.Context, tag string) (map[Evidence][]folder.Listed, error) {
 	commands, evidence := map[int64][]folder.Listed{}, map[int64]Evidence{}
+	finished := n.manifestTimes(tag)
 	for _, f := range n.Folders {
 		b, err := os.ReadFile(path.Join(f.Dir, "manifest.json"))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -55,7 +56,7 @@ func (n *Node) Flushed(ctx context.Context, tag string) (map[Evidence][]folder.L
 		if path.Base(f.Dir) != tag || json.Unmarshal(b, &m) != nil {
 			continue
 		}
-		found, err := n.evidenceIn(ctx, f, &m)
+		found, err := n.evidenceIn(ctx, f, &m, finished)
 		if err != nil {
 			return nil, err
 		}
@@ -69,8 +70,31 @@ func (n *Node) Flushed(ctx context.Context, tag string) (map[Evidence][]folder.L
 	return out, nil
 }
 
-// evidenceIn judges the snapshot of one table. The folder f holds the manifest m.
-func (n *Node) evidenceIn(ctx context.Context, f folder.Listed, m *snapshot.Manifest) (Evidence, error) {
+// manifestTimes returns when the snapshot of each table was finished, by the folder of its manifest.
+func (n *Node) manifestTimes(tag string) map[string]time.Time {
+	times := map[string]time.Time{}
+	for _, f := range n.Folders {
+		if info, err := os.Stat(path.Join(f.Dir, "manifest.json")); err == nil && path.Base(f.Dir) == tag {
+			times[f.Dir] = info.ModTime()
+		}
+	}
+	return times
+}
+
+// waitedFor reports whether the command finished no other table between the writing of an SSTable and the manifest in the given folder.
+// Cassandra handles one table after the other, so it waits like that for a flush that it has asked for. During any other flush, such as
+// the hourly one of the system tables, it goes on with other tables.
+func waitedFor(written time.Time, dir string, finished map[string]time.Time) bool {
+	for _, at := range finished {
+		if at.After(written) && at.Before(finished[dir]) {
+			return false
+		}
+	}
+	return !written.After(finished[dir])
+}
+
+// evidenceIn judges the snapshot of one table. The folder f holds the manifest m. "finished" is the result of manifestTimes.
+func (n *Node) evidenceIn(ctx context.Context, f folder.Listed, m *snapshot.Manifest, finished map[string]time.Time) (Evidence, error) {
 	if m.Flushed != nil { // Helenus records the option
 		if *m.Flushed {
 			return OwnFlush, nil
@@ -93,20 +117,25 @@ func (n *Node) evidenceIn(ctx context.Context, f folder.Listed, m *snapshot.Mani
 			return NoFlush, err
 		}
 	}
-	switch fresh := slices.ContainsFunc(dirs, func(dir string) bool { return hasNewSSTable(dir, m) }); {
-	case fresh && witnessed:
+	switch fresh := newSSTables(dirs, m); {
+	case witnessed && slices.ContainsFunc(fresh, func(written time.Time) bool { return waitedFor(written, f.Dir, finished) }):
 		return OwnFlush, nil
-	case fresh || witnessed:
+	case len(fresh) > 0 || witnessed:
 		return SomeFlush, nil
 	}
 	return NoFlush, nil
 }
 
-// hasNewSSTable reports whether a folder has an SSTable of the manifest m that was written after the snapshot's command began. A copy of a
-// file has a new time too, so the time must be within flushTime of the command.
-func hasNewSSTable(dir string, m *snapshot.Manifest) bool {
-	return m.Created != nil && slices.ContainsFunc(m.Files, func(name string) bool {
-		info, err := os.Stat(path.Join(dir, name))
-		return err == nil && info.ModTime().After(m.Created.Add(-fileClockLag)) && info.ModTime().Before(m.Created.Add(flushTime))
-	})
+// newSSTables returns the times of those SSTables of the manifest m that were written after the snapshot's command began. A copy of a file
+// has a new time too, so the time must be within flushTime of the command.
+func newSSTables(dirs []string, m *snapshot.Manifest) (times []time.Time) {
+	for _, dir := range dirs {
+		for _, name := range m.Files {
+			info, err := os.Stat(path.Join(dir, name))
+			if err == nil && m.Created != nil && info.ModTime().After(m.Created.Add(-fileClockLag)) && info.ModTime().Before(m.Created.Add(flushTime)) {
+				times = append(times, info.ModTime())
+			}
+		}
+	}
+	return times
 }

@@ -33,3 +33,13 @@ func TestFlushedByTimeOfFiles(t *testing.T) {
 		}
 	}
 }
+
+// TestWaitedFor has a command that finishes a table in each millisecond, but needs 20 for the table "d".
+func TestWaitedFor(t *testing.T) {
+	finished := map[string]time.Time{"a": time.UnixMilli(1), "b": time.UnixMilli(2), "c": time.UnixMilli(3), "d": time.UnixMilli(23), "e": time.UnixMilli(24)}
+	for written, want := range map[int64]bool{0: false, 2: false, 3: true, 10: true, 23: true, 30: false} {
+		if got := waitedFor(time.UnixMilli(written), "d", finished); got != want {
+			t.Errorf("an SSTable from millisecond %d counts as the command's own flush: %t", written, got)
+		}
+	}
+}
