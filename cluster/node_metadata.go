@@ -42,6 +42,7 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		// The engine gets the new schema before the schema is published, because any request that sees the new schema must find its tables
 		// in the engine.
 		n.engine.SetSchema(next.Schema)
+		n.Repairs.followGrace(old, next.Schema)
 	}
 	for _, d := range drops {
 		if next.Schema.ByID.At(d.Table) == nil || next.Generation == n.metadata().Generation {

@@ -38,10 +38,11 @@ func newRefillService(n *core, members *membership) *refillService {
 func (rf *refillService) newFiller(refilled func(*schema.Table) error) *refill.Filler {
 	return refill.NewFiller(refill.Options{
 		Gaps: rf.gaps, Self: rf.self.ID, Engine: rf.engine, Coordinator: rf.coord, Alive: rf.alive, Rejoin: rf.rejoin, Log: rf.opts.Log,
-		Placement: rf.placementOf,
-		Lost:      func(x *ring.Node) bool { return rf.metadata().IsLost(x.ID) },
-		Others:    func() refill.Others { return &peerEvents{core: rf.core} },
-		Pruning:   rf.beforePruning, NeedsConsent: rf.needsConsent, Refilled: refilled,
+		Placement:  rf.placementOf,
+		Lost:       func(x *ring.Node) bool { return rf.metadata().IsLost(x.ID) },
+		Others:     func() refill.Others { return &peerEvents{core: rf.core} },
+		LastImport: func(t *schema.Table) int64 { return rf.events.Records().Millis(tableevents.Imported, t.ID) },
+		Pruning:    rf.beforePruning, NeedsConsent: rf.needsConsent, Refilled: refilled,
 	})
 }
 

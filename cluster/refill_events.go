@@ -64,7 +64,7 @@ func (h *peerEvents) Inherit(ctx context.Context, from *ring.Node, keyspace stri
 }
 
 // Purged implements refill.Others.
-func (h *peerEvents) Purged(ctx context.Context, of *ring.Node, t *schema.Table) (refill.Purged, error) {
+func (h *peerEvents) Purged(ctx context.Context, of *ring.Node, t *schema.Table, imported int64) (refill.Purged, error) {
 	theirs, err := h.ask(ctx, of)
-	return h.events.PurgedOn(theirs, t), err
+	return h.events.PurgedOn(theirs, t, imported), err
 }

@@ -43,10 +43,8 @@ type months struct {
 	// lastDeleted holds the timestamp of each key's newest deletion, whatever was restored since.
 	lastDeleted [monthKeys]int64
 	backups     []monthBackup
-	// graceless is true if gc_grace_seconds has been 0 since the last repair.
-	graceless bool
-	// imported is true if a node has imported SSTables since the last repair.
-	imported bool
+	// imported holds the values that may be in the backups which nodes have imported since the last repair.
+	imported []int64
 }
 
 // fates is the model of a table.
@@ -195,7 +193,7 @@ func (m *months) deliverLate() {
 // excuse allows rows to return if the table purges tombstones before their repair.
 func (m *months) excuse() {
 	if m.table.Options.GCGraceSeconds == 0 {
-		m.graceless = true
+
 		maps.DeleteFunc(m.model.deleted, func(_ int64, spread bool) bool { return !spread })
 	}
 }
@@ -283,23 +281,28 @@ func (m *months) files(n *Node) (prefixes []string) {
 	return prefixes
 }
 
+// copyFiles links a node's SSTables into a new folder on its disk.
+func (m *months) copyFiles(n *Node, dir string) {
+	disk := m.machines[n.self.Internode].fs
+	m.must(disk.MkdirAll(dir))
+	for _, prefix := range m.files(n) {
+		names, err := disk.List(path.Dir(prefix))
+		for _, name := range names {
+			if strings.HasPrefix(name, path.Base(prefix)) {
+				err = errors.Join(err, disk.Link(path.Join(path.Dir(prefix), name), path.Join(dir, name)))
+			}
+		}
+		m.must(err)
+	}
+	m.must(disk.SyncDir(dir))
+}
+
 func (m *months) backUp() {
 	m.maybe(m.remove)
 	b := monthBackup{dir: fmt.Sprint("backup", len(m.backups)), model: m.model.clone()}
 	m.note("make %s", b.dir)
 	for _, n := range m.nodes {
-		disk := m.machines[n.self.Internode].fs
-		m.must(disk.MkdirAll(b.dir))
-		for _, prefix := range m.files(n) {
-			names, err := disk.List(path.Dir(prefix))
-			for _, name := range names {
-				if strings.HasPrefix(name, path.Base(prefix)) {
-					err = errors.Join(err, disk.Link(path.Join(path.Dir(prefix), name), path.Join(b.dir, name)))
-				}
-			}
-			m.must(err)
-		}
-		m.must(disk.SyncDir(b.dir))
+		m.copyFiles(n, b.dir)
 		b.shown = append(b.shown, m.values(n)...)
 	}
 	m.backups = append(m.backups, b)
@@ -314,7 +317,7 @@ func (m *months) backup() monthBackup {
 
 func (m *months) load(b monthBackup, nodes ...*Node) {
 	m.note("import %s", b.dir)
-	m.imported = true
+	m.imported = slices.AppendSeq(m.imported, maps.Keys(b.model.keyOf))
 	for _, n := range nodes {
 		o := transfer.ImportOptions{Copy: true, KeepRepaired: m.random.IntN(2) == 0}
 		if _, err := n.engine.Transfers().ImportFolder(m.t.Context(), m.table.ID, b.dir, o); err != nil {
@@ -330,6 +333,7 @@ func (m *months) importOne() {
 	for _, value := range b.shown {
 		delete(m.model.deleted, value)
 	}
+	m.maybe(m.loseFile, m.loseFile)
 }
 
 // restore truncates the table, and imports each node's backup after a repair or at the end of one.
@@ -365,9 +369,8 @@ func (m *months) loseFile() {
 	}
 	lost := files[m.random.IntN(len(files))]
 	m.note("lose %s", lost)
-	if m.imported { // if the file has the last copy of a tombstone, the deleted row looks like one that the operator has restored
-		maps.DeleteFunc(m.model.deleted, func(_ int64, spread bool) bool { return spread })
-	}
+	// An operator has restored these values, and the file may have the last copy of their tombstones.
+	maps.DeleteFunc(m.model.deleted, func(value int64, spread bool) bool { return spread && slices.Contains(m.imported, value) })
 	n.engine.Cache().Clear()
 	m.must(m.machines[n.self.Internode].fs.Remove(lost + sstable.CompData))
 	if m.random.IntN(2) == 0 {
@@ -401,8 +404,7 @@ func (m *months) values(n *Node) (values []int64) {
 // round repairs all ranges, and compares the replicas with each other and with the model.
 func (m *months) round() {
 	if kind := m.random.IntN(8); kind < 2 {
-		// An incremental repair cannot find a repaired row whose tombstone was purged before any repair.
-		full := kind == 0 || m.graceless
+		full := kind == 0
 		m.note("repair, full: %t", full)
 		m.repair(admin.RepairOptions{Full: full}, "successfully")
 	} else {
@@ -414,7 +416,7 @@ func (m *months) round() {
 			}
 		}
 	}
-	m.graceless, m.imported = m.table.Options.GCGraceSeconds == 0, false
+	m.imported = nil
 	got := m.values(m.nodes[0])
 	for _, n := range m.nodes[1:] {
 		if other := m.values(n); !slices.Equal(got, other) {

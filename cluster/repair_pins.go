@@ -82,9 +82,34 @@ func (rs *repairService) openRepair(note *repairNote) (allData bool) {
 	// This check only starts the recovery early. The same check at the end of the repair decides whether the repair counts.
 	_ = rs.engine.CheckFiles(note.Tables...)
 	for _, id := range note.Tables {
-		allData = rs.pins.Begin(id, note.ID) || allData
+		allData = rs.pins.Begin(id, note.ID) || rs.mayHavePurgedEarly(id) || allData
 	}
 	return allData
+}
+
+// mayHavePurgedEarly reports whether a table may have purged a tombstone that no repair has seen. The deleted row may then be among the
+// repaired data of another replica, which an incremental repair would not compare.
+func (rs *repairService) mayHavePurgedEarly(id schema.UUID) bool {
+	t := rs.Schema().ByID.At(id)
+	if t == nil {
+		return false
+	}
+	// A table that waits for repairs is checked too, because the node may have run with "tombstone_gc: timeout" until lately.
+	unseen := rs.events.RepairedAt(id, rs.shared(t)).Add(-autorepair.Slack(t)).Unix()
+	if rs.ledger.ByTime(t) {
+		unseen = min(unseen, rs.pins.Limit(id))
+	}
+	return unseen <= rs.clock.Trusted().Unix()-int64(t.Options.GCGraceSeconds)
+}
+
+// followGrace distrusts each table that has purged tombstones by their age alone, and now gets a longer gc_grace_seconds. The new value no
+// longer shows what the table may have purged.
+func (rs *repairService) followGrace(old, next *schema.Snapshot) {
+	for was, t := range next.ByID.Diff(old.ByID) {
+		if was != nil && t != nil && was.Options.GCGraceSeconds < t.Options.GCGraceSeconds && rs.ledger.ByTime(was) {
+			_ = rs.distrust(t) // the pin holds even if it cannot be saved
+		}
+	}
 }
 
 // open announces an operator's repair to the replicas, and finds out whether it must compare all data.

@@ -1,11 +1,19 @@
 package cluster
 
 import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/transfer"
 )
@@ -55,4 +63,116 @@ func TestImportIsNotRepaired(t *testing.T) {
 		m.repair(admin.RepairOptions{}, "successfully")
 		m.expect(100, 110, 1, m.nodes...)
 	})
+}
+
+// deleteOn deletes a key on some nodes.
+func (m *months) deleteOn(k int, nodes ...*Node) {
+	var b request.Builder
+	b.Reset(m.table, keyOf(k), token.Murmur3{}.Token(keyOf(k)))
+	b.DeletePartition(row.Deletion{Timestamp: m.timestamp(), Local: m.now().Unix()})
+	ms := []request.Mutation{b.Mutation()}
+	for _, n := range nodes {
+		m.must(n.replica.Apply(ms))
+	}
+}
+
+// TestIncrementalAfterEarlyPurge deletes a repaired row on two replicas, which purge the tombstone before any repair.
+func TestIncrementalAfterEarlyPurge(t *testing.T) {
+	t.Parallel()
+	for _, laterGrace := range []int32{0, 864000} {
+		harness.Bubble(t, func(t *testing.T) {
+			m := newMonths(t, 1)
+			m.put(0, 1, 1, m.nodes...)
+			m.repair(admin.RepairOptions{}, "successfully")
+			m.setGrace(0)
+			m.deleteOn(0, m.nodes[:2]...)
+			m.jump(time.Hour)
+			m.purgeRepaired(m.nodes[:2]...)
+			m.setGrace(laterGrace)
+			m.repair(admin.RepairOptions{}, "successfully")
+			if a, b := m.values(m.nodes[0]), m.values(m.nodes[2]); !slices.Equal(a, b) {
+				t.Errorf("with a grace of %d, the replicas differ after a repair: %v, %v", laterGrace, a, b)
+			}
+		})
+	}
+}
+
+// purgeRepaired lets nodes purge their tombstones together with the repaired rows that those hide.
+func (m *months) purgeRepaired(nodes ...*Node) {
+	for _, n := range nodes {
+		m.must(n.engine.Flush(m.t.Context(), m.table.ID))
+		<-time.After(time.Second)
+		m.must(n.engine.MarkRepaired(m.t.Context(), m.table.ID, n.Repairs.shared(m.table), time.Now()))
+	}
+	m.compact(nodes...)
+}
+
+// lastTombstone writes the value 1 to a key and deletes it. All nodes but the third purge both. It returns the third node's SSTable with the
+// tombstone.
+func (m *months) lastTombstone(k int) string {
+	m.put(k, k+1, 1, m.nodes...)
+	rows := m.files(m.nodes[2])
+	m.deleteOn(k, m.nodes...)
+	file := slices.DeleteFunc(m.files(m.nodes[2]), func(f string) bool { return slices.Contains(rows, f) })[0]
+	m.jump(11 * day)
+	m.repair(admin.RepairOptions{Full: true}, "successfully")
+	m.compact(m.nodes[:2]...)
+	m.jump(day)
+	return file
+}
+
+// TestLossBesideOlderValue loses the last copy of a tombstone, after the other replicas have got a value that is older than the deleted one.
+func TestLossBesideOlderValue(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newMonths(t, 1)
+		n, tombstone := m.nodes[2], m.lastTombstone(0)
+		for _, other := range m.nodes[:2] {
+			m.must(other.replica.Apply(m.cell(0, 7, -5)))
+		}
+		disk := m.stop(n)
+		m.must(disk.Remove(tombstone + sstable.CompData))
+		m.awaitWhole(m.resume(n, disk))
+		m.expect(0, 1, 7, m.nodes...)
+	})
+}
+
+// TestLossAfterImport loses the last copy of a tombstone after two imports, of which a start makes the second. The imported rows, with the
+// keys 0 and 1, must stay. The deleted row must not return, unless the operator has removed the snapshot of an import.
+func TestLossAfterImport(t *testing.T) {
+	t.Parallel()
+	for _, cleared := range []bool{false, true} {
+		harness.Bubble(t, func(t *testing.T) {
+			m := newMonths(t, 1)
+			n := m.nodes[2]
+			for k := range 2 {
+				m.put(k, k+1, 1, n)
+				m.copyFiles(n, fmt.Sprint("backup", k))
+				m.must(n.Truncator.Truncate(t.Context(), m.table))
+			}
+			tombstone := m.lastTombstone(2)
+
+			m.load(monthBackup{dir: "backup0"}, n)
+			m.must(n.engine.Snapshots().Clear(func(*snapshot.Snapshot) bool { return cleared }))
+			disk := m.stop(n)
+			names, err := disk.List("backup1")
+			for _, name := range names {
+				m.must(disk.Link(path.Join("backup1", name), path.Join(path.Dir(tombstone), "nb-99-big"+name[strings.LastIndexByte(name, '-'):])))
+			}
+			m.must(err, disk.Remove(tombstone+sstable.CompData))
+			n = m.resume(n, disk)
+			m.awaitUp()
+			m.awaitWhole(n)
+			m.jump(day)
+			m.repair(admin.RepairOptions{}, "successfully")
+			if m.expect(0, 2, 1, m.nodes...); !cleared && m.values(n)[2] == 1 {
+				t.Error("the deleted row is back")
+			}
+			<-time.After(expireEvery + time.Second)
+			left, err := n.engine.Snapshots().List()
+			if err != nil || slices.ContainsFunc(left, func(s snapshot.Snapshot) bool { return strings.HasPrefix(s.Tag, "unrepaired") }) {
+				t.Errorf("after the repair, the node has the snapshots %v: %v", left, err)
+			}
+		})
+	}
 }

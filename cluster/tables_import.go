@@ -12,10 +12,13 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/foreign"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/transfer"
 )
@@ -109,6 +112,34 @@ func (ops *tableOps) refreshAtStart(t *schema.Table) {
 	if err != nil {
 		log.Error("Cannot load the SSTables that were copied into a table's folder: remove the cause and run nodetool refresh", slog.Any("reason", err))
 	}
+}
+
+// noteImport records an import before its SSTables become live. If the table may hold tombstones that other replicas have purged, it also
+// keeps the SSTables in a snapshot (see refill.Import).
+func (ops *tableOps) noteImport(e *storage.Engine, t *schema.Table, b transfer.Brought) (err error) {
+	i, purges := refill.Import{}, false
+	if !b.IntoEmpty && ops.HasPeers() {
+		i.Previous, purges, err = ops.events.BeforeImport(ops.life, t)
+	}
+	if i.At = ops.events.Mark(); purges {
+		var ttl time.Duration
+		if p := ops.opts.Peers; p == nil || p.NoSchedule { // the repair that removes the snapshot may never come
+			ttl = time.Duration(graceOf(t)) * time.Second
+		}
+		err = e.Snapshots().TakeUnopened(i.Tag(), ops.snapshotOptions(ttl), b.Dir, b.SSTables)
+	}
+	return errors.Join(err, ops.events.Note(tableevents.Imported, i.At, t.ID))
+}
+
+// isSettledImport reports whether a snapshot is that of an import whose rows are on all replicas by now, or are gone.
+func (ops *tableOps) isSettledImport(s *snapshot.Snapshot) bool {
+	i, ok := refill.ImportOf(s.Tag)
+	t := ops.Schema().ByID.At(s.ID)
+	if !ok || t == nil {
+		return ok
+	}
+	shared := ops.imports.repairs.shared(t)
+	return len(shared) == 0 || max(ops.events.EmptiedAt(t.ID), ops.events.RepairedAt(t.ID, shared).UnixMilli()) > i.At
 }
 
 func (ops *tableOps) afterImport(ctx context.Context, t *schema.Table) (warning string, err error) {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
@@ -22,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -36,11 +36,11 @@ type SnapshotOptions struct {
 // engineHooks returns the callbacks that the engine runs when it adds or removes SSTables.
 func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 	o := ops.opts.Snapshots
-	h := storage.Hooks{Bringing: func(t *schema.Table) { // mark the views as unbuilt first, so that they are rebuilt even after a crash
+	h := storage.Hooks{Bringing: func(t *schema.Table, b transfer.Brought) { // mark the views as unbuilt first, so that they are rebuilt even after a crash
 		for _, v := range t.Views {
 			ops.views.voidView(e, v.ID)
 		}
-		if err := ops.events.Note(tableevents.Imported, ops.events.Mark(), t.ID); err != nil {
+		if err := ops.noteImport(e, t, b); err != nil {
 			ops.opts.Log.Warn("Cannot record an import", slog.Any("reason", err))
 		}
 	}}
@@ -79,7 +79,7 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 		}
 		h.SaveDropped = func(name, dir string, sstables []sstable.Descriptor) error {
 			options := ops.snapshotOptions(o.AutoTTL)
-			return e.Snapshots().TakeDropped(fmt.Sprintf("dropped-%d-%s", options.Now.UnixMilli(), name), options, dir, sstables)
+			return e.Snapshots().TakeUnopened(fmt.Sprintf("dropped-%d-%s", options.Now.UnixMilli(), name), options, dir, sstables)
 		}
 	}
 	return h
@@ -149,8 +149,11 @@ const expireEvery = time.Minute
 
 // expireSnapshots removes expired snapshots until the node ends.
 func (ops *tableOps) expireSnapshots() {
+	expired := func(s *snapshot.Snapshot) bool {
+		return !s.Expires.IsZero() && ops.clock.Earliest().After(s.Expires) || ops.isSettledImport(s)
+	}
 	for pulse.Sleep(ops.life, expireEvery) == nil {
-		if err := ops.engine.Snapshots().Clear(func(s *snapshot.Snapshot) bool { return !s.Expires.IsZero() && ops.clock.Earliest().After(s.Expires) }); err != nil {
+		if err := ops.engine.Snapshots().Clear(expired); err != nil {
 			ops.opts.Log.Error("Removal of expired snapshots", slog.String("error", err.Error()))
 		}
 	}

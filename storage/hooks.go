@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -25,7 +26,7 @@ type Hooks struct {
 	SaveDropped folder.Saver
 	// Bringing is called before SSTables from an import or a restore are added to a table. The engine syncs the commit log after the hook
 	// returns, so the hook's own writes are durable before the SSTables are added.
-	Bringing func(table *schema.Table)
+	Bringing func(*schema.Table, transfer.Brought)
 	// Pin is called before tombstones arrive that may be older than the table's last repair, and the returned function is called once they
 	// are readable. The tombstones from the time "from" on, in Unix seconds, must then stay until a later repair. The time 0 also says that
 	// an incremental repair would overlook the new data. The hook may write, and its writes become durable no later than the tombstones.
@@ -112,9 +113,9 @@ func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error)
 }
 
 // This method calls the Bringing hook, and then syncs the commit log so that the hook's writes are durable.
-func (e *Engine) bringing(t *schema.Table) error {
+func (e *Engine) bringing(t *schema.Table, b transfer.Brought) error {
 	if h := e.hooks.Load().Bringing; h != nil {
-		h(t)
+		h(t, b)
 		return e.syncLog()
 	}
 	return nil

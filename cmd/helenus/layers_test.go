@@ -107,9 +107,10 @@ var allowedImports = map[string]string{
 		"storage/reading storage/request storage/row storage/sstable",
 	"cluster/internal/transaction": "cluster/internal/coordinator cluster/internal/paxos cluster/internal/refill cluster/internal/stuck cluster/messaging " +
 		"cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
-	"cluster/internal/refill": "cluster/internal/coordinator cluster/ring cql/schema cql/token storage storage/request storage/vfs",
-	"cluster/internal/clock":  "cluster/messaging cql/schema storage/vfs",
-	"cluster/hint":            "cluster/messaging cql/schema storage/format storage/vfs",
+	"cluster/internal/refill": "cluster/internal/coordinator cluster/ring cql/schema cql/token storage storage/answer storage/request storage/row " +
+		"storage/snapshot storage/sstable storage/vfs",
+	"cluster/internal/clock": "cluster/messaging cql/schema storage/vfs",
+	"cluster/hint":           "cluster/messaging cql/schema storage/format storage/vfs",
 	"cluster/internal/coordinator": "cluster/internal/paxos cluster/internal/stuck cluster/messaging cluster/ring cql internal/latency cql/schema cql/token " +
 		"storage/answer storage/merge storage/request storage/row",
 	"cluster/internal/stuck": "cql/schema storage/request internal/redact",

@@ -1,19 +1,28 @@
 package answer
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Surplus returns mutations that delete the data which the answer "ours" has and the answer "theirs" lacks. If "theirs" has any version of
-// a piece of data, that data is never deleted.
+// Spared describes the data that Surplus must not delete.
+type Spared struct {
+	// From returns the lowest timestamp that is spared in the partition with the given token. The result 0 spares the whole partition.
+	From func(token.Token) int64
+	// Imported returns, in ascending order, the timestamps that imports have brought into a row.
+	Imported func(key []byte, clustering [][]byte, static bool) ([]int64, error)
+}
+
+// Surplus returns mutations that delete the data which the answer "ours" has and the answer "theirs" lacks.
 //
-// Data whose timestamp lies in a protected window is never deleted either. The callback "before" returns the window's start for a
-// partition's token, and the parameter "after" is the window's end. If the callback returns 0, the whole partition is left alone.
-func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64, after int64) (out []request.Mutation) {
+// With "thorough", it also deletes data whose timestamps do not show their age (see merge.Timeless), and old cells of which "theirs" has
+// an even older version. Such deletions can hide valid data, so the caller must purge them and fetch the data again.
+func Surplus(l *row.Layout, ours, theirs *Answer, spared Spared, thorough bool) (out []request.Mutation, err error) {
 	next := 0
 	for i := range ours.Partitions {
 		p, other := &ours.Partitions[i], &Partition{}
@@ -23,23 +32,28 @@ func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64
 		if next < len(theirs.Partitions) && comparePartitions(&theirs.Partitions[next], p) == 0 {
 			other = &theirs.Partitions[next]
 		}
-		s := surplus{l: l, before: before(p.Token), after: after}
+		s := surplus{l: l, spared: spared, key: p.Key, before: spared.From(p.Token), thorough: thorough}
 		if s.before != 0 && s.partition(p, other) {
 			out = append(out, s.b.Mutation())
 		}
+		if s.err != nil {
+			return nil, s.err
+		}
 	}
-	return out
+	return out, nil
 }
 
 // surplus collects the deletions of one partition.
 type surplus struct {
-	l             *row.Layout
-	before, after int64
-	b             request.Builder
-	found         bool
+	l        *row.Layout
+	spared   Spared
+	key      []byte
+	before   int64
+	thorough bool
+	b        request.Builder
+	found    bool
+	err      error
 }
-
-func (s *surplus) old(timestamp int64) bool { return timestamp < s.before || timestamp > s.after }
 
 func (s *surplus) partition(p, other *Partition) bool {
 	s.b.Reset(s.l.Table, p.Key, p.Token)
@@ -68,19 +82,41 @@ func (s *surplus) row(r, t *row.Row, static bool) {
 	if t == nil {
 		t = &row.Row{Liveness: row.NoLiveness, Deletion: row.Live}
 	}
+	imported, err := s.spared.Imported(s.key, r.Clustering, static)
+	s.err = cmp.Or(s.err, err)
+	isImported := func(timestamp int64) bool {
+		_, found := slices.BinarySearch(imported, timestamp)
+		return found && timestamp != row.NoTimestamp
+	}
+	old := func(timestamp int64) bool {
+		return (timestamp < s.before || s.thorough && timestamp >= merge.Timeless(s.l.Table)) && !isImported(timestamp)
+	}
 	kept := row.NoStats
 	kept.AddRow(t)
+	// A deletion of the whole row must not hide its imported parts.
+	if isImported(r.Liveness.Timestamp) {
+		kept.MinTimestamp = min(kept.MinTimestamp, r.Liveness.Timestamp)
+	}
+	for i := range r.Cells {
+		if at := r.Cells[i].Timestamp; isImported(at) {
+			kept.MinTimestamp = min(kept.MinTimestamp, at)
+		}
+	}
 	// Prefer deleting the whole row: only that removes the row marker, and lets a counter be used again.
 	whole := row.NoTimestamp
-	if at := r.Liveness.Timestamp; s.old(at) && at < kept.MinTimestamp {
+	if at := r.Liveness.Timestamp; old(at) && at < kept.MinTimestamp {
 		whole = at
 	}
 	var cells []row.Cell
 	for i := range r.Cells {
 		c := &r.Cells[i]
-		_, known := slices.BinarySearchFunc(t.Cells, c, func(x row.Cell, c *row.Cell) int { return s.l.CompareCells(&x, c) })
+		at, known := slices.BinarySearchFunc(t.Cells, c, func(x row.Cell, c *row.Cell) int { return s.l.CompareCells(&x, c) })
+		// The last repair would have replaced the older version, so that version has arrived after our cell was deleted.
+		if known && s.thorough && !s.l.Table.Counter && t.Cells[at].Timestamp < c.Timestamp && c.Timestamp < s.before {
+			known = false
+		}
 		switch {
-		case known || c.IsTombstone() || !s.old(c.Timestamp):
+		case known || c.IsTombstone() || !old(c.Timestamp):
 		case !static && c.Timestamp < kept.MinTimestamp:
 			whole = max(whole, c.Timestamp)
 		default:

@@ -270,6 +270,11 @@ func (sn *Keeper) SSTables(s *Snapshot) ([]SSTable, error) {
 	return out, err
 }
 
+// OpenSSTable opens one of the SSTables of a snapshot of the table t.
+func (sn *Keeper) OpenSSTable(s *Snapshot, d sstable.Descriptor, t *schema.Table) (*sstable.Reader, error) {
+	return sstable.Open(sn.Root.FS, s.dir, d, sstable.OpenOptions{Table: t})
+}
+
 // OpenFile opens a file of a snapshot. The table may have been dropped since.
 func (sn *Keeper) OpenFile(keyspace, table string, id schema.UUID, tag, name string) (vfs.File, error) {
 	if sn.Root.Dir == "" {

@@ -162,7 +162,7 @@ var errViewsBehind = errors.New("the table has got a view or rows meanwhile")
 func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool, viewsReady func() bool) error {
 	var void []sstable.Descriptor
 	if path.Clean(dir) == path.Clean(st.Dir) {
-		void = sliceutil.Append(void, list, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })
+		void = descriptors(list)
 	}
 	publish := func(added []manifest.Written) error {
 		return tr.host.Steady(st, func() error {
@@ -172,7 +172,8 @@ func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string
 			if !viewsReady() {
 				return errViewsBehind
 			}
-			if err := tr.host.Bringing(st.Schema()); err != nil {
+			brought := Brought{Dir: st.Dir, SSTables: descriptors(added), IntoEmpty: st.Current().Empty()}
+			if err := tr.host.Bringing(st.Schema(), brought); err != nil {
 				return err
 			}
 			return tr.tables.Exchange(st, nil, added, void)
@@ -189,7 +190,7 @@ func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string
 	if err != nil || stay {
 		return err
 	}
-	err = folder.RemoveSSTables(tr.root.FS, dir, sliceutil.Map(list, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })...)
+	err = folder.RemoveSSTables(tr.root.FS, dir, descriptors(list)...)
 	if err == nil && len(void) > 0 {
 		for _, d := range void {
 			tr.root.Manifest.Forget(st.ID, d)
@@ -200,6 +201,10 @@ func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string
 		tr.root.Background.Report(fmt.Errorf("delete the imported files: %w", err), "removal")
 	}
 	return nil
+}
+
+func descriptors(list []manifest.Written) []sstable.Descriptor {
+	return sliceutil.Map(list, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })
 }
 
 // examine checks an SSTable and returns its manifest entry, or the reason why it cannot be imported.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/internal/stuck"
@@ -12,9 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/answer"
-	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -30,10 +27,10 @@ func IsLacking(err error) bool {
 
 // Pruning says which rows Prune may remove.
 type Pruning struct {
-	// Before returns a timestamp limit for the partition with the given token, or 0 if no limit is known. Prune compares this node with
-	// certain other replicas. Every row with a timestamp below the limit is known to have reached those replicas.
-	Before func(token.Token) int64
-	// Timeless makes Prune also remove rows whose timestamps do not show their age (see merge.Timeless).
+	// Spared describes the data that may never have reached the replicas with which Prune compares this node.
+	Spared answer.Spared
+	// Timeless makes Prune also remove rows whose timestamps do not show their age (see merge.Timeless), and cells that hide an
+	// older version on the other replicas.
 	Timeless bool
 	// Begin is a callback that runs before each removal.
 	Begin func() error
@@ -74,9 +71,9 @@ func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyR
 // holds a set of row hashes for each replica, beginning with this node.
 func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answer) error {
 	var sides [2]*answer.Answer
-	p, after, timeless := r.prune, int64(math.MaxInt64), merge.Timeless(r.layout.Table)-1
+	p := r.prune
 	if p.second {
-		has, after = slices.Concat([]map[answer.Element]bool{maps.Clone(has[0])}, has[1:]), timeless
+		has = slices.Concat([]map[answer.Element]bool{maps.Clone(has[0])}, has[1:])
 		maps.DeleteFunc(has[0], func(e answer.Element, _ bool) bool { return !p.doubted[e] })
 	}
 	for i, side := range [][]map[answer.Element]bool{has[:1], has[1:]} {
@@ -91,16 +88,20 @@ func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answ
 			return err
 		}
 	}
-	if !p.second && p.Timeless && len(answer.Surplus(r.layout, sides[0], sides[1], p.Before, timeless)) > 0 {
+	if !p.second && p.Timeless {
+		doubtful, err := answer.Surplus(r.layout, sides[0], sides[1], p.Spared, true)
+		if err != nil {
+			return err
+		}
 		for e := range has[0] {
-			if !slices.ContainsFunc(has[1:], func(m map[answer.Element]bool) bool { return m[e] }) {
+			if len(doubtful) > 0 && !slices.ContainsFunc(has[1:], func(m map[answer.Element]bool) bool { return m[e] }) {
 				p.doubted[e] = true
 			}
 		}
 	}
-	ms := answer.Surplus(r.layout, sides[0], sides[1], p.Before, after)
-	if len(ms) == 0 {
-		return nil
+	ms, err := answer.Surplus(r.layout, sides[0], sides[1], p.Spared, p.second)
+	if err != nil || len(ms) == 0 {
+		return err
 	}
 	if err := p.Begin(); err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -24,8 +25,9 @@ import (
 type Others interface {
 	// Inherit copies the Paxos state that another node has for a range of a keyspace.
 	Inherit(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error
-	// Purged asks another replica up to which time it may have purged the tombstones of a table.
-	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (Purged, error)
+	// Purged asks another replica up to which time it may have purged the tombstones of a table. "imported" is the time of the last import
+	// whose rows this node cannot recognize. Repairs before that time must not count.
+	Purged(ctx context.Context, of *ring.Node, t *schema.Table, imported int64) (Purged, error)
 }
 
 // Purged describes which tombstones one replica may have purged. For each token it returns a cutoff time in Unix seconds. The replica has
@@ -52,6 +54,8 @@ type Options struct {
 	// Others is called once each time the Filler tries to fetch all lost rows. The returned value may cache the other nodes' answers for
 	// that attempt.
 	Others func() Others
+	// LastImport returns the time of the last import into a table on this node, in milliseconds, or 0.
+	LastImport func(*schema.Table) int64
 	// Pruning is called before the Filler removes deleted rows from a table. Such rows survive here because this node has lost their
 	// tombstones, and the other replicas have already purged those tombstones.
 	Pruning func(ctx context.Context, t *schema.Table) error
@@ -172,6 +176,7 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 		if err := w.run(ctx); err != nil && ctx.Err() == nil {
 			w.waits = append(w.waits, fmt.Sprintf("This node has lost rows, and tries again to fetch them: %v.", err))
 		}
+		w.imports.close()
 		waits = append(waits, w.waits...)
 	}
 	return waits
@@ -216,6 +221,7 @@ type filling struct {
 	// These are the source replicas that have lost rows themselves.
 	lacking []*ring.Node
 	purged  map[schema.UUID]Purged // by node
+	imports *imports               // nil until it is needed
 	// removals counts the batches of deleted rows that were removed here because no replica has their tombstones any more.
 	removals int
 	done     []token.Range
@@ -414,6 +420,11 @@ func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node
 // prune removes deleted rows that survive on this node because it has lost their tombstones. Fetching cannot delete such rows if the other
 // replicas have already purged the tombstones.
 func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
+	if w.imports == nil {
+		if w.imports, err = openImports(ctx, w.Engine.Snapshots(), w.table, w.LastImport(w.table)); err != nil {
+			return nil, err
+		}
+	}
 	since := w.gap.Since
 	if len(w.lacking) > 0 {
 		// Check rows of any age, because some sources have lost rows too, and may have sent stale rows.
@@ -425,7 +436,7 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 			continue
 		}
 		if _, known := w.purged[n.ID]; !known {
-			at, err := w.others.Purged(ctx, n, w.table)
+			at, err := w.others.Purged(ctx, n, w.table, w.imports.unknown)
 			if err != nil {
 				return nil, err
 			}
@@ -450,7 +461,11 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 		}
 		return micros
 	}
-	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Before: before, Timeless: timeless, Begin: func() error {
+	spared := answer.Spared{From: before, Imported: w.imports.timestamps}
+	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Spared: spared, Timeless: timeless, Begin: func() error {
+		if w.LastImport(w.table) != w.imports.last {
+			return errNewImport
+		}
 		if w.removals == 0 {
 			if err := w.Pruning(ctx, w.table); err != nil {
 				return err

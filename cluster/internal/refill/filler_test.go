@@ -93,7 +93,7 @@ func newSite(t *testing.T, replicas int) *site {
 				Coordinator: coordinator.New(coordinator.Options{Self: n, Replica: r, Net: s, Clock: s, Token: by.Token, Placement: placement, Micros: micros}),
 				Alive:       s.Alive, Lost: func(n *ring.Node) bool { return s.members[n.ID[0]].lost.Load() },
 				Others: func() refill.Others { return s }, Pruning: func(context.Context, *schema.Table) error { return nil },
-				NeedsConsent: func(t *schema.Table) bool { return t == s.table },
+				NeedsConsent: func(t *schema.Table) bool { return t == s.table }, LastImport: func(*schema.Table) int64 { return 0 },
 			}
 		}
 	}
@@ -122,7 +122,7 @@ func (s *site) Call(to netip.AddrPort, m messaging.Message, done func([]byte, er
 
 func (s *site) Inherit(context.Context, *ring.Node, string, token.Range) error { return nil }
 
-func (s *site) Purged(context.Context, *ring.Node, *schema.Table) (refill.Purged, error) {
+func (s *site) Purged(context.Context, *ring.Node, *schema.Table, int64) (refill.Purged, error) {
 	return func(token.Token) int64 { return s.purged }, nil
 }
 

@@ -55,12 +55,12 @@ type Log struct {
 
 func (g *Log) column() schema.ColumnID { return g.Table.ByName["truncated_at"].ID }
 
-// Load reads the stored records from system.local.
-func (g *Log) Load(ctx context.Context) error {
+// stored reads all records from system.local.
+func (g *Log) stored(ctx context.Context) (Records, error) {
 	open := request.KeyBound{Open: true}
 	it, err := g.Engine.Read(ctx, &request.Read{Table: g.Table, Range: request.KeyRange{Start: open, End: open}})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer it.Close()
 	all := Records{}
@@ -73,7 +73,23 @@ func (g *Log) Load(ctx context.Context) error {
 			}
 		}
 	}
-	if err := it.Err(); err != nil {
+	return all, it.Err()
+}
+
+// BeforeImport returns the time of a table's last import, and whether any replica may have purged tombstones of the table. It also works
+// before Load, because a node imports SSTables while it starts.
+func (g *Log) BeforeImport(ctx context.Context, t *schema.Table) (last int64, purges bool, err error) {
+	all, err := g.stored(ctx)
+	if err != nil {
+		return 0, false, err
+	}
+	return all.Millis(Imported, t.ID), all[repaired].Has(t.ID) || g.repairedBefore(t, time.Time{}, 0) > 0, nil
+}
+
+// Load takes over the records of the node's previous run.
+func (g *Log) Load(ctx context.Context) error {
+	all, err := g.stored(ctx)
+	if err != nil {
 		return err
 	}
 	for id := range all[repaired].Keys() {

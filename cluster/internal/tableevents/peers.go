@@ -118,11 +118,11 @@ const inFlight = 2 * time.Second
 // PurgedOn uses another node's records to find out which of a table's tombstones that node may have purged. The returned function gives
 // the cutoff time for each token. PurgedOn implements refill.Others.Purged.
 //
-// Repairs from before the last import on this node are ignored. Imported rows may have old timestamps although no other replica has ever
-// had them, so they must not be mistaken for deleted rows.
-func (g *Log) PurgedOn(theirs Records, t *schema.Table) func(token.Token) int64 {
+// Repairs from before the time "imported" are ignored. Imported rows may have old timestamps although no other replica has ever had them, so
+// they must not be mistaken for deleted rows.
+func (g *Log) PurgedOn(theirs Records, t *schema.Table, imported int64) func(token.Token) int64 {
 	var repairs autorepair.Ledger
-	brought := time.UnixMilli(g.Records().Millis(Imported, t.ID))
+	brought := time.UnixMilli(imported)
 	for _, x := range theirs.repairs(t.ID) {
 		if x.At.After(brought) {
 			repairs.Record(t.ID, x)

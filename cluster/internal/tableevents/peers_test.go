@@ -78,10 +78,10 @@ func TestLearnFromFastClock(t *testing.T) {
 func TestPurgedOn(t *testing.T) {
 	g, repairedAt := member(t), today.Add(-day)
 	theirs := withRepair(t, repairedAt)
-	if purged := g.PurgedOn(theirs, table); purged == nil || purged(inside) != repairedAt.Add(-slack).Unix() || purged(outside) != 0 {
+	if purged := g.PurgedOn(theirs, table, 0); purged == nil || purged(inside) != repairedAt.Add(-slack).Unix() || purged(outside) != 0 {
 		t.Error("the other node may have purged in the range that it repaired, and only there")
 	}
-	if must(t, g.Note(Imported, g.Mark(), table.ID)); g.PurgedOn(theirs, table) != nil {
+	if g.PurgedOn(theirs, table, g.Mark()) != nil {
 		t.Error("imported rows would be taken for deleted ones")
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// TakeDropped makes a snapshot of a dropped table from SSTables that are not open. The snapshot is created inside the table's folder. It
-// has no schema.cql, because the table's definition is gone.
-func (sn *Keeper) TakeDropped(tag string, o Options, tableDir string, tables []sstable.Descriptor) error {
+// TakeUnopened makes a snapshot of SSTables that are not open, such as those of a dropped table. The snapshot is created inside the table's
+// folder, and has no schema.cql.
+func (sn *Keeper) TakeUnopened(tag string, o Options, tableDir string, tables []sstable.Descriptor) error {
 	fsys, dir := sn.Root.FS, path.Join(tableDir, folder.SnapshotsDir, tag)
 	m := Manifest{Created: new(o.Now.UTC().Truncate(time.Millisecond))}
 	if !o.Expires.IsZero() {
