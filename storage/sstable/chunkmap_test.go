@@ -130,7 +130,7 @@ func TestOneReadForRow(t *testing.T) {
 	}
 }
 
-// TestOneReadForSlice reads 50 rows, which span several chunks, from the middle of a partition. The partition's head takes another read.
+// TestOneReadForSlice reads 50 rows, which span several chunks, from the middle of a partition. The cache has the partition's head, but no chunk.
 func TestOneReadForSlice(t *testing.T) {
 	table := newSchemas(t).table(t, "t", "CREATE TABLE ks.t (k int, c int, v blob, PRIMARY KEY (k, c))")
 	wide := writtenPartition{p: row.Partition{Key: int32s(1)[0], Deletion: row.Live}}
@@ -140,11 +140,19 @@ func TestOneReadForSlice(t *testing.T) {
 	}
 	fs := countReads(newMem(t))
 	writeSorted(t, fs, writerDesc, WriterOptions{Table: table}, []writtenPartition{wide})
-	r := mustOpen(t, fs, "d", writerDesc, OpenOptions{Cache: cache.New(1)})
-	withMap(t, r)
+	r := mustOpen(t, fs, "d", writerDesc, OpenOptions{Cache: cache.New(8 << 20)})
+	for range 2 { // the first lookup caches the key, and the second the head
+		if _, err := r.Self().Lookup(wide.p.Key, nil, false); err != nil {
+			t.Fatal(err)
+		}
+	}
+	head := r.cache.Page(r.data.pages.id, ^0)
+	r.cache.Forget(r.data.pages.id)
+	r.cache.PutPage(r.data.pages.id, ^0, head)
 	for limit, end := range map[int]row.Bound{50: row.All.End, 0: {Values: int32s(251)}} {
 		var f Finder
 		f.Limit(limit)
+		f.Spare(true)
 		fs.take()
 		p, err := f.Lookup(r.Self(), wide.p.Key, []row.Slice{{Start: row.Bound{Values: int32s(200)}, End: end}}, false)
 		for i := range 50 {
@@ -152,7 +160,7 @@ func TestOneReadForSlice(t *testing.T) {
 				t.Fatal(i, err)
 			}
 		}
-		if got := fs.take()[CompData]; got != 2 || f.w.expected > 270_000 {
+		if got := fs.take()[CompData]; got != 1 || f.w.expected > 270_000 {
 			t.Errorf("with the limit %d, the slice takes %d reads, up to byte %d", limit, got, f.w.expected)
 		}
 	}

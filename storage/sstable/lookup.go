@@ -204,7 +204,7 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 	e, known := r.cache.Key(r.id, k.h1, k.h2)
 	if known {
 		// The cached position may belong to another key with the same hash, so compare the key there.
-		known = f.open(v, e.Position) == nil && bytes.Equal(f.p.Key, key)
+		known = f.openKnown(v, e) == nil && bytes.Equal(f.p.Key, key)
 	}
 	sliced := reversed || slices != nil && (len(slices) != 1 || len(slices[0].Start.Values)+len(slices[0].End.Values) > 0)
 	if !known {
@@ -236,22 +236,11 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 		blocks = &f.whole
 	}
 	f.s.start(v, &f.p, blocks, slices, reversed)
-	if e.Index != notIndexed && r.chunkMap.part.value.Load() != nil { // the map is a sign that the chunks are not cached
-		f.s.readAhead = r.bytesOfRows(f.rowLimit)
+	if e.Index != notIndexed && !reversed {
+		f.s.rowLimit, f.w.slicer = f.rowLimit, &f.s
 	}
 	f.p.slices = &f.s
 	return &f.p, nil
-}
-
-// sliceAhead limits the bytes that a lookup reads ahead at the start of a slice.
-const sliceAhead = 128 << 10
-
-// bytesOfRows estimates the size of so many rows, up to sliceAhead. 0 stands for any number of rows.
-func (r *Reader) bytesOfRows(rows int) int64 {
-	if all := r.Statistics().Stats.Rows; rows > 0 && rows < sliceAhead && all > 0 {
-		return min(r.data.length/all*int64(rows), sliceAhead)
-	}
-	return sliceAhead
 }
 
 // locate opens the partition of the key f.k, which the key cache does not know. The result ok is false if the SSTable lacks the key.
@@ -291,6 +280,27 @@ func (f *Finder) open(v *Projection, pos int64) error {
 		return err
 	}
 	return f.p.open(v, &f.w, &f.d, pos, &f.k.tok)
+}
+
+// mostCachedHead is the size of the largest head of a partition that the cache keeps on its own.
+const mostCachedHead = 512
+
+// openKnown reads the head of a partition that the key cache knows. A slice of a wide partition needs nothing else from the head's chunk.
+// So the cache keeps such a head as a small page, under a negative number, and the slice saves a disk read.
+func (f *Finder) openKnown(v *Projection, e cache.Entry) error {
+	if e.Index == notIndexed {
+		return f.open(v, e.Position)
+	}
+	w := &f.w
+	if head := w.p.cache.Page(w.p.id, ^e.Position); head != nil {
+		w.buf, w.base, w.mine = head, e.Position, false
+		return f.open(v, e.Position)
+	}
+	err := f.open(v, e.Position)
+	if from, to := e.Position-w.base, f.p.rows-w.base; err == nil && !w.sparing && from >= 0 && to <= min(from+mostCachedHead, int64(len(w.buf))) {
+		w.p.cache.PutPage(w.p.id, ^e.Position, bytes.Clone(w.buf[from:to]))
+	}
+	return err
 }
 
 // notIndexed is the value of cache.Entry.Index for a partition that has no block index.

@@ -14,8 +14,9 @@ type slicer struct {
 	blocks   blockIndex
 	slices   []cuts
 	reversed bool
-	// readAhead is how many bytes after the first block of a slice will probably be needed, or 0.
-	readAhead int64
+	// rowLimit is the value of Finder.Limit. latestStart is the position in the file by which the current slice has begun.
+	rowLimit    int
+	latestStart int64
 	// i is the index of the current slice. In reverse order it counts down from len(slices).
 	i      int
 	inside bool
@@ -70,7 +71,7 @@ func (s *slicer) seek(c row.Cut) {
 	if len(c.Values) == 0 && !c.After {
 		// The slice begins at the start of the partition, so there is nothing to skip.
 		s.begun = true
-		s.expect(s.p.pos - s.p.start)
+
 		return
 	}
 	b, err := s.blocks.floor(c)
@@ -83,17 +84,24 @@ func (s *slicer) seek(c row.Cut) {
 	}
 	s.begun, s.ahead, s.ended, s.open = true, false, false, b.open
 	s.p.seek(b.start)
-	s.expect(b.end)
+	s.latestStart = s.p.start + b.end
 }
 
-// expect lets one disk read fetch the chunks of the current slice, which begins at the given offset in the partition or just before it.
-func (s *slicer) expect(from int64) {
-	if s.readAhead == 0 {
-		return
+// sliceAhead limits the bytes that one disk read fetches ahead within a slice.
+const sliceAhead = 128 << 10
+
+// expectedEnd estimates up to which position in the file a forward read will need the current slice. The window asks when it must go to the
+// disk, so that one read fetches several chunks.
+func (s *slicer) expectedEnd() int64 {
+	last, err := s.blocks.floor(s.slices[s.i].end)
+	if err != nil { // the read itself does not need that part of the index
+		return 0
 	}
-	var last block
-	last, s.p.err = s.blocks.floor(s.slices[s.i].end)
-	s.p.w.expected = s.p.start + min(from+s.readAhead, last.end)
+	r, ahead := s.v.r, int64(sliceAhead)
+	if rows := r.stats.Stats.Rows; s.rowLimit > 0 && s.rowLimit < sliceAhead && rows > 0 {
+		ahead = min(r.data.length/rows*int64(s.rowLimit), ahead)
+	}
+	return min(max(s.latestStart, s.p.pos)+ahead, s.p.start+last.end)
 }
 
 // forward implements partition.next for reading in the order of the file.

@@ -54,7 +54,10 @@ func (w *window) load(dst []byte, i int64) ([]byte, error) {
 		w.run.reset(p.data, 0)
 		w.run.waits, w.run.meter = p.waits, w.meter
 	}
-	last := (min(w.until, p.length, i*p.step+mostRun) - 1) / p.step
+	if w.slicer != nil && i*p.step >= w.expected {
+		w.expected = w.slicer.expectedEnd()
+	}
+	last := (min(max(w.until, w.expected), p.length, i*p.step+mostRun) - 1) / p.step
 	if w.run.ahead = 0; last > i {
 		w.run.ahead = p.data.storedBytes(int(i), int(last), &w.chunks)
 	}
@@ -160,10 +163,11 @@ type window struct {
 	// between two pages.
 	latest, before heldPage
 	raw            rawReader
-	// expected is the position up to which the reader expects to need the data, and until also covers the current call of window.bytes. run
-	// holds the stored chunks that were read ahead for that.
+	// expected is the position up to which the reader expects to need the data, and until is the end of the current request. run
+	// holds the stored chunks that were read ahead for those. slicer, unless it is nil, renews the expectation.
 	expected, until int64
 	run             *rawReader
+	slicer          *slicer
 	// chunks is the most recently used block of the chunks' offsets or checksums.
 	chunks numberBlock
 	c      cursor // the cursor returned by at
@@ -179,7 +183,7 @@ const scanAhead = 256 << 10
 func (w *window) open(p *paged, chance float64) {
 	w.p, w.moving, w.chance, w.ahead = p, p.cache == nil, chance, 0
 	w.buf, w.base, w.mine, w.raw.f = nil, 0, false, nil
-	if w.expected = 0; w.run != nil {
+	if w.expected, w.slicer = 0, nil; w.run != nil {
 		w.endRun()
 	}
 	w.latest.b, w.before.b, w.chunks.of, w.chunks.b = nil, nil, nil, nil
@@ -225,7 +229,7 @@ func (w *window) bytes(pos int64, n int) ([]byte, error) {
 	if w.moving {
 		return w.move(pos, end)
 	}
-	w.until = max(w.expected, end)
+	w.until = end
 	i := pos / w.p.step
 	b, mine, err := w.page(i)
 	if err != nil {
