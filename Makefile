@@ -304,7 +304,7 @@ bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and t
 bench-index: build ## indexes and vector searches beside Cassandra and faiss in one run, as ratios (needs Python 3)
 	cd integration && ./bench/index.sh $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
-bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra (needs Linux, and FUSE with fusermount)
+bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra (25 minutes; needs Linux, and FUSE with fusermount)
 	cd integration && $(GO) run ./bench -dense 30 -memory 128 -seconds 3 -warmup 30 $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 instructions: build ## the instructions of a write, a read and two searches, held to their budget (needs valgrind on amd64)
