@@ -137,6 +137,26 @@ func TestLossBesideOlderValue(t *testing.T) {
 	})
 }
 
+// TestLossKeepsMissedUpdate checks that an update which only the damaged replica has is not taken for a deleted value.
+func TestLossKeepsMissedUpdate(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newMonths(t, 1)
+		n, tombstone := m.nodes[2], m.lastTombstone(0)
+		m.setGrace(0)
+		for i, x := range m.nodes {
+			m.must(x.replica.Apply(m.cell(0, byte(7+i), m.timestamp())))
+		}
+		m.files(n)
+		m.jump(time.Hour)
+		disk := m.stop(n)
+		m.must(disk.Remove(tombstone + sstable.CompData))
+		n = m.resume(n, disk)
+		m.awaitWhole(n)
+		m.expect(0, 1, 9, n)
+	})
+}
+
 // TestLossAfterImport loses the last copy of a tombstone after two imports, of which a start makes the second. The imported rows, with the
 // keys 0 and 1, must stay. The deleted row must not return, unless the operator has removed the snapshot of an import.
 func TestLossAfterImport(t *testing.T) {

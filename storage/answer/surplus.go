@@ -14,6 +14,9 @@ import (
 type Spared struct {
 	// From returns the lowest timestamp that is spared in the partition with the given token. The result 0 spares the whole partition.
 	From func(token.Token) int64
+	// Updates spares each cell of which the other side has an older version. Set it unless the result of From comes from a repair, because
+	// the other side may simply have missed the update.
+	Updates bool
 	// Imported returns, in ascending order, the timestamps that imports have brought into a row.
 	Imported func(key []byte, clustering [][]byte, static bool) ([]int64, error)
 }
@@ -112,7 +115,7 @@ func (s *surplus) row(r, t *row.Row, static bool) {
 		c := &r.Cells[i]
 		at, known := slices.BinarySearchFunc(t.Cells, c, func(x row.Cell, c *row.Cell) int { return s.l.CompareCells(&x, c) })
 		// The last repair would have replaced the older version, so that version has arrived after our cell was deleted.
-		if known && s.thorough && !s.l.Table.Counter && t.Cells[at].Timestamp < c.Timestamp && c.Timestamp < s.before {
+		if known && s.thorough && !s.spared.Updates && t.Cells[at].Timestamp < c.Timestamp && c.Timestamp < s.before {
 			known = false
 		}
 		switch {

@@ -54,6 +54,8 @@ type Options struct {
 	// Others is called once each time the Filler tries to fetch all lost rows. The returned value may cache the other nodes' answers for
 	// that attempt.
 	Others func() Others
+	// ByTime is set if tombstone_gc is timeout, so that tombstones are purged without a repair.
+	ByTime bool
 	// LastImport returns the time of the last import into a table on this node, in milliseconds, or 0.
 	LastImport func(*schema.Table) int64
 	// Pruning is called before the Filler removes deleted rows from a table. Such rows survive here because this node has lost their
@@ -462,6 +464,7 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 		return micros
 	}
 	spared := answer.Spared{From: before, Imported: w.imports.timestamps}
+	spared.Updates = w.ByTime || w.table.Options.GCGraceSeconds == 0 || w.table.Counter // a counter's cell is a sum of many updates
 	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Spared: spared, Timeless: timeless, Begin: func() error {
 		if w.LastImport(w.table) != w.imports.last {
 			return errNewImport
