@@ -36,7 +36,7 @@ func open(t *testing.T, fs vfs.FS, timeout string) *rig {
 		dir = ""
 	}
 	r.Recorder = Open(Options{
-		FS: fs, Dir: dir, Statements: statements.NewTable(), Log: slog.New(slog.DiscardHandler),
+		Now: time.Now, FS: fs, Dir: dir, Statements: statements.NewTable(), Log: slog.New(slog.DiscardHandler),
 		Metrics:  func() Metrics { return Metrics{Reads: r.reads.Load()} },
 		Settings: func() map[string]string { return map[string]string{"timeout": timeout} },
 	})

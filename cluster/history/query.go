@@ -70,7 +70,7 @@ func (r *Recorder) Read(ctx context.Context, q Query) (*Report, error) {
 	}
 	totals := r.o.Metrics()
 	r.mu.Lock()
-	now, samples, events := time.Now(), slices.Clone(r.samples), slices.Clone(r.events)
+	now, samples, events := r.o.Now(), slices.Clone(r.samples), slices.Clone(r.events)
 	samples = append(samples, r.sampleLocked(now, totals, r.o.Statements.Recent()))
 	r.mu.Unlock()
 	c, read := newCollector(q), make(chan *collector, 1)

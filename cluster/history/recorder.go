@@ -38,6 +38,8 @@ type Options struct {
 	// Settings returns the settings in force, without secrets.
 	Settings func() map[string]string
 	Log      *slog.Logger
+	// Now is the wall clock.
+	Now func() time.Time
 }
 
 // Recorder records the history of one node, and answers queries about it. It is safe for concurrent use.
@@ -68,7 +70,7 @@ func Open(o Options) *Recorder {
 		_ = o.FS.MkdirAll(o.Dir) // an empty file system in memory cannot fail
 	}
 	r := &Recorder{
-		o: o, store: newStore(o.FS, o.Dir, fraction), sampled: time.Now(), totals: o.Metrics(), settings: o.Settings(),
+		o: o, store: newStore(o.FS, o.Dir, fraction), sampled: o.Now(), totals: o.Metrics(), settings: o.Settings(),
 		work: make(chan struct{}, 1), written: make(chan struct{}), reading: make(chan struct{}, 1),
 	}
 	// This empty sample shows the next start that there was a run, even if the run ends at once.
@@ -109,7 +111,7 @@ func (r *Recorder) Close(orderly bool) {
 // Note records an event without waiting. An event without a time happens now.
 func (r *Recorder) Note(e Event) {
 	if e.Text = fmt.Sprintf("%.300s", e.Text); e.At == 0 {
-		e.At = time.Now().UnixMilli()
+		e.At = r.o.Now().UnixMilli()
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -142,7 +144,7 @@ func (r *Recorder) keepSampling(ctx context.Context) {
 		case <-called:
 			step = fineStep
 			r.endIdleSample()
-		case <-time.After(time.Duration(step-time.Now().UnixMilli()%step) * time.Millisecond):
+		case <-time.After(time.Duration(step-r.o.Now().UnixMilli()%step) * time.Millisecond):
 			if step = fineStep; !r.takeSample(false) {
 				step = idleStep
 				r.o.Statements.OnNextCall(called)
@@ -155,7 +157,7 @@ func (r *Recorder) keepSampling(ctx context.Context) {
 func (r *Recorder) endIdleSample() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now := time.Now()
+	now := r.o.Now()
 	end := now.Add(-time.Duration(now.UnixMilli()%fineStep) * time.Millisecond)
 	if end.Sub(r.sampled) > time.Second {
 		r.queueLocked(r.sampleLocked(end, r.totals, nil))
@@ -168,7 +170,7 @@ func (r *Recorder) takeSample(final bool) (busy bool) {
 	totals := r.o.Metrics()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now := time.Now()
+	now := r.o.Now()
 	s := r.sampleLocked(now, totals, r.o.Statements.Take())
 	s.final, r.sampled, r.totals = final, now, totals
 	r.queueLocked(s)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"math"
-	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/history"
@@ -28,8 +27,8 @@ type NodePast struct {
 	*history.Report
 }
 
-func queryOf(a admin.QuerySelection, v statements.Viewer, points int64) history.Query {
-	now, q := time.Now(), history.Query{From: a.From, To: cmp.Or(a.To, math.MaxInt64), Viewer: v}
+func (s *Service) queryOf(a admin.QuerySelection, v statements.Viewer, points int64) history.Query {
+	now, q := s.o.Now(), history.Query{From: a.From, To: cmp.Or(a.To, math.MaxInt64), Viewer: v}
 	if q.From < 0 {
 		q.From += now.UnixMilli()
 	}
@@ -51,7 +50,7 @@ func (s *Service) reports(ctx context.Context, q question) (all []NodePast) {
 
 // Past returns the metrics of all nodes, and the events that the viewer may see.
 func (s *Service) Past(ctx context.Context, a admin.QuerySelection, v statements.Viewer) Past {
-	q := queryOf(a, v, plotPoints)
+	q := s.queryOf(a, v, plotPoints)
 	return Past{q.From, q.To, q.Step, s.reports(ctx, question{History: &q})}
 }
 
@@ -64,7 +63,7 @@ func (s *Service) TopQueries(ctx context.Context, a admin.QuerySelection, v stat
 	case a.To != 0 && (a.From == 0 || a.To < a.From):
 		return top, admin.Argument("a range of time needs a beginning that lies before its end")
 	case a.From != 0:
-		q = question{History: new(queryOf(a, v, 0))}
+		q = question{History: new(s.queryOf(a, v, 0))}
 		q.History.Statements = statements.Capacity
 	}
 	sum, reports := statements.Sum{}, s.reports(ctx, q)

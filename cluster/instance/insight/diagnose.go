@@ -107,7 +107,7 @@ func (s *Service) ownFiles(ctx context.Context) admin.Diagnosis {
 		d.add(name+".pprof", b.Bytes(), err)
 	}
 	for name, back := range map[string]int64{"history-6h.json": 6 * 3600_000, "history-14d.json": history.Kept} {
-		q := queryOf(admin.QuerySelection{From: -back}, statements.Viewer{All: true}, 4050)
+		q := s.queryOf(admin.QuerySelection{From: -back}, statements.Viewer{All: true}, 4050)
 		q.Statements = 100
 		report, err := s.ownHistory(ctx, q)
 		if report == nil && err == nil {

@@ -29,6 +29,8 @@ type Options struct {
 	Dir     string
 	Version string
 	Log     *slog.Logger
+	// Now replaces the wall clock, unless it is nil.
+	Now func() time.Time
 }
 
 // Service is safe for concurrent use. Before Open, it only takes log records.
@@ -44,9 +46,13 @@ type Service struct {
 
 // Open starts the service. The node's Inspector must be open.
 func (s *Service) Open(o Options) {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
 	if s.o = o; o.History {
 		s.recorder.Store(history.Open(history.Options{
-			FS: o.FS, Dir: o.Dir, Version: o.Version, Log: o.Log, Statements: o.Statements, Metrics: o.Node.Inspector.HistoryMetrics, Settings: s.settings,
+			FS: o.FS, Dir: o.Dir, Version: o.Version, Log: o.Log, Now: o.Now,
+			Statements: o.Statements, Metrics: o.Node.Inspector.HistoryMetrics, Settings: s.settings,
 		}))
 	}
 	o.Node.OnSchemaEvent(s.schemaChanged)
