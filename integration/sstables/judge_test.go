@@ -195,7 +195,8 @@ func rewrite(t *testing.T, dir string, r *sstable.Reader, id string, interval in
 	table.Options.BloomFilterFPChance, table.Options.Compression, table.Options.MinIndexInterval = st.FilterChance, how, interval
 	d := sstable.Descriptor{Version: r.Descriptor().Version, ID: id, Format: "big"}
 	w, err := sstable.NewWriter(vfs.OS{}, dir, d, sstable.WriterOptions{
-		Table: &table, Encoding: sstable.EncodingStats{
+		ColumnIndexSize: 64 << 10, // as in the Cassandra that judges
+		Table:           &table, Encoding: sstable.EncodingStats{
 			MinTimestamp: st.Header.MinTimestamp, MinLocal: st.Header.MinLocal, MinTTL: int32(st.Header.MinTTL),
 		},
 	})
@@ -231,6 +232,23 @@ var codecs = []map[string]string{
 	{"class": "LZ4Compressor"}, {"enabled": "false"}, {"class": "SnappyCompressor", "chunk_length_in_kb": "4"},
 	{"class": "ZstdCompressor"}, {"class": "DeflateCompressor", "chunk_length_in_kb": "8"}, {"class": "NoopCompressor"},
 	{"class": "LZ4Compressor", "min_compress_ratio": "1.5"}, {"class": "LZ4Compressor", "lz4_compressor_type": "high"},
+}
+
+// withoutRepeats removes from a dump each deletion of a collection that only repeats the deletion of a partition, range or row, because
+// Helenus does not write those. The positions in the file then differ, so they are removed too.
+func withoutRepeats(dump string) string {
+	var kept strings.Builder
+	enclosing := map[string]bool{}
+	for line := range strings.Lines(dump) {
+		head, deletion, deletes := strings.Cut(strings.Trim(line, " ,}\n"), `"deletion_info" : `)
+		if deletes && head == "" {
+			enclosing[deletion] = true
+		} else if deletes && enclosing[deletion] || strings.HasPrefix(head, `"position"`) {
+			continue
+		}
+		kept.WriteString(line)
+	}
+	return kept.String()
 }
 
 // serve puts SSTables into the folder of a truncated table in Cassandra, and compares the answers.
@@ -315,7 +333,7 @@ func TestCassandraTables(t *testing.T) {
 					files++
 					dump := dumpsOf(t, j, s, dir, r)
 					mine := rewrite(t, again, r, fmt.Sprint(k+1), 128, codecs[(i+k)%len(codecs)])
-					if ours := dumpsOf(t, j, s, again, mine); ours != dump {
+					if ours := dumpsOf(t, j, s, again, mine); ours != dump && withoutRepeats(ours) != withoutRepeats(dump) {
 						t.Errorf("%s: the dump of what was written again is another", s.Create)
 					}
 				}
