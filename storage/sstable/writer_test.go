@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -166,5 +167,16 @@ func TestWriterCompression(t *testing.T) {
 				t.Errorf("%s %v: compression %v", name, options, m.Compression())
 			}
 		}
+	}
+}
+
+// TestBoundsEndBeforeNull writes a row whose last clustering value is null, as compact tables allow. If the statistics had an empty value in
+// its place, Cassandra would fail to compare it, or would skip the SSTable.
+func TestBoundsEndBeforeNull(t *testing.T) {
+	table := newSchemas(t).table(t, "t", "CREATE TABLE ks.t (k int, a blob, b int, PRIMARY KEY (k, a, b))")
+	r := &row.Row{Clustering: [][]byte{{}, nil}, Liveness: row.Liveness{Timestamp: 1, Expiry: row.NoLocal}, Deletion: row.Live}
+	written := write(t, table, &row.Partition{Key: int32s(1)[0], Deletion: row.Live, Rows: &rowsOf{list: []row.Unfiltered{{Row: r}}}}, 0)
+	if s := written.Statistics().Stats; len(s.MinClustering) != 1 || len(s.MaxClustering) != 1 {
+		t.Errorf("the clusterings reach from %x to %x", s.MinClustering, s.MaxClustering)
 	}
 }

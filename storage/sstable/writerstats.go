@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"math"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -135,8 +136,12 @@ func appendID(dst []byte, id *schema.UUID) []byte {
 	return append(append(dst, 1), id[:]...)
 }
 
-// appendPrefix appends the values of a clustering prefix, where null and empty have the same encoding.
+// appendPrefix appends the values of a clustering prefix up to the first null, which the format cannot express. An empty value in
+// its place would sort elsewhere. Source: StatsMetadata.StatsMetadataSerializer.
 func appendPrefix(dst []byte, values [][]byte) []byte {
+	if i := slices.IndexFunc(values, func(v []byte) bool { return v == nil }); i >= 0 {
+		values = values[:i]
+	}
 	dst = binary.BigEndian.AppendUint32(dst, uint32(len(values)))
 	for _, v := range values {
 		dst = append(binary.BigEndian.AppendUint16(dst, uint16(len(v))), v...)
