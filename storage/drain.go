@@ -24,7 +24,17 @@ func (e *Engine) Drain(ctx context.Context) error {
 	if e.log == nil {
 		return nil
 	}
-	e.compactions.Close()
+	// A compaction that cannot write the manifest keeps trying until the engine closes, so the wait must end with the context.
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		e.compactions.Close()
+	}()
+	select {
+	case <-stopped:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	// Writes admitted before the drain may arrive after the first flush.
 	for e.dirty() {
 		if err := ctx.Err(); err != nil {

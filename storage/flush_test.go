@@ -8,7 +8,9 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -314,4 +316,40 @@ func TestFlushedColumns(t *testing.T) {
 		t.Error(got)
 	}
 	e.Close()
+}
+
+// TestDrainBesideFailingManifest checks that an engine can stop while a compaction waits for a disk whose syncs fail.
+func TestDrainBesideFailingManifest(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		table := kvTable("a")
+		var failing, failed atomic.Bool
+		opts := Options{FS: &vfs.Faulty{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
+			if op == vfs.OpSync && strings.Contains(name, "manifest") && failing.Load() {
+				failed.Store(true)
+				return syscall.EIO
+			}
+			return nil
+		}}}
+		e, _ := mustOpen(t, "/d", opts, table)
+		for i := range 2 {
+			mustApply(t, e, kv(table, 1, i, i, 1))
+			mustFlush(t, e)
+		}
+		failing.Store(true)
+		go func() { _ = e.Compactions().Major(t.Context(), table.ID, false) }() // it ends with the engine
+		harness.Await(t, "the compaction meets the fault", failed.Load)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		defer time.AfterFunc(time.Hour, func() { failing.Store(false) }).Stop()
+		if err := e.Drain(ctx); !errors.Is(err, context.DeadlineExceeded) || !failing.Load() {
+			t.Errorf("the drain has not ended at its deadline: %v", err)
+		}
+		_ = e.Close() // the manifest still fails
+		failing.Store(false)
+		e, _ = mustOpen(t, "/d", opts, table)
+		defer e.Close()
+		if got := values(t, e, table); got != "1/0=0 1/1=1" {
+			t.Errorf("after a restart, the table holds %q", got)
+		}
+	})
 }
