@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -286,6 +287,31 @@ func TestRewriteBesideOwners(t *testing.T) {
 		}
 		if got := must(vfs.ReadFile(fsys, dir+"/node.life", 1<<20)); !bytes.Equal(got, line) {
 			t.Fatalf("the file has %q after it was replaced by %q", got, line)
+		}
+	}
+}
+
+// TestRewriteAfterRefusedRename refuses renames, as some Windows volumes do while the file is open. The file's owner must not notice.
+func TestRewriteAfterRefusedRename(t *testing.T) {
+	for _, refusals := range []int{1, 2} {
+		left, disk := refusals, newDisk()
+		fsys := New(&vfs.Faulty{FS: disk, Hook: func(op vfs.Op, _ string) error {
+			if op != vfs.OpRename || left == 0 {
+				return nil
+			}
+			left--
+			return fs.ErrPermission
+		}}, must(Writing(secret("a"))))
+		f := must(fsys.Create(journal))
+		must(f.WriteAt([]byte("one"), 0))
+		fsys.SetKeys(must(Writing(secret("b"), secret("a"))))
+		if err := fsys.RewriteFolder("d"); (err == nil) != (refusals == 1) {
+			t.Errorf("after %d refusals: %v", refusals, err)
+		}
+		must(f.WriteAt([]byte("two"), 3))
+		check(t, f.Close())
+		if got := must(vfs.ReadFile(fsys, journal, 10)); string(got) != "onetwo" {
+			t.Errorf("after %d refusals the file has %q", refusals, got)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"path"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -192,9 +193,17 @@ func (f *FS) Remove(name string) error {
 	return err
 }
 
+// renameTries makes a refused rename wait for about a second.
+const renameTries = 1000
+
 // Rename implements vfs.FS.
 func (f *FS) Rename(from, to string) error {
 	err := f.rename(from, to)
+	// Some Windows volumes cannot replace an open file. Stat and RewriteFolder open files for a moment, and the owners do not know that.
+	for try := 0; try < renameTries && f.Keys() != nil && errors.Is(err, fs.ErrPermission); try++ {
+		time.Sleep(time.Millisecond)
+		err = f.rename(from, to)
+	}
 	if err == nil {
 		f.passDistrust(from, to)
 	}

@@ -78,15 +78,34 @@ func (s *shared) rewrite() error {
 	}
 	next, err := s.copyTo(raw, keys)
 	if err == nil {
-		err = f.FS.Rename(temporary, n.name)
+		err = s.replaceLocked(temporary, n.name)
 	}
 	if err != nil {
 		_ = f.FS.Remove(temporary) // the next rewrite removes a leftover
 		return errors.Join(fmt.Errorf("rewrite %s: %w", n.name, err), raw.Close())
 	}
-	_ = s.raw.Close() // the copy has all of its bytes
 	s.content, s.unsyncedDir = next, path.Dir(n.name)
 	return s.syncDirLocked()
+}
+
+// replaceLocked renames a complete copy over the file, and closes the file. After an error the file is still open.
+func (s *shared) replaceLocked(copied, name string) error {
+	err := s.fs.FS.Rename(copied, name)
+	if err != nil && !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	if _ = s.raw.Close(); err == nil { // the copy has all of its bytes
+		return nil
+	}
+	// Some Windows volumes can replace a file only while it is closed.
+	if err = s.fs.FS.Rename(copied, name); err == nil {
+		return nil
+	}
+	old, reopening := s.fs.openContent(name)
+	if reopening == nil {
+		s.content = old
+	}
+	return errors.Join(err, reopening)
 }
 
 // copyTo copies the file into an empty one, with the key of new files, and syncs the copy.
