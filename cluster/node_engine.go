@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/feed"
+	"github.com/helenusdb/helenus/cluster/internal/backdated"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/replica"
@@ -80,7 +81,9 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
 		Exists: func(id schema.UUID) bool { return n.Schema().ByID.Has(id) },
 	}
+	n.Refills.backdated = &backdated.Log{Engine: engine, Table: snapshot.Table("system", backdated.TableName), Partitioner: n.opts.Partitioner, Now: n.clock.Trusted}
 	hooks := n.Tables.engineHooks(engine)
+	hooks.Arriving = n.Refills.arriving
 	hooks.Pin, hooks.Delayed, n.Repairs.pins.Save = n.Repairs.pin, n.Repairs.delayed, n.events.SavePins
 	engine.SetHooks(hooks)
 	if stats, err = n.replay(engine, last); err == nil {
@@ -197,6 +200,7 @@ func (n *Node) startWork(engine *storage.Engine, stats *storage.Stats) error {
 	if n.opts.Dir != "" {
 		n.disks.reserve.Fill()
 		n.background.Go(n.Tables.expireSnapshots)
+		n.background.Go(func() { n.Refills.sweepBackdated(n.Repairs.shared) })
 		n.background.Go(func() { n.clock.Keep(n.life, n.opts.FS, n.opts.Dir, n.opts.Log) })
 		n.background.Go(func() { n.disks.dropLostSSTables(n.life, engine) })
 	}

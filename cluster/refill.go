@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/backdated"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -27,7 +28,9 @@ type refillService struct {
 	*core
 	members  *membership
 	salvager *salvager
-	filler   *refill.Filler // set before the engine counts as open
+	// These are set before the engine counts as open.
+	filler    *refill.Filler
+	backdated *backdated.Log
 }
 
 func newRefillService(n *core, members *membership) *refillService {
@@ -43,6 +46,7 @@ func (rf *refillService) newFiller(refilled func(*schema.Table) error) *refill.F
 		Lost:       func(x *ring.Node) bool { return rf.metadata().IsLost(x.ID) },
 		Others:     func() refill.Others { return &peerEvents{core: rf.core} },
 		LastImport: func(t *schema.Table) int64 { return rf.events.Records().Millis(tableevents.Imported, t.ID) },
+		Backdated:  rf.backdated.Since,
 		Pruning:    rf.beforePruning, NeedsConsent: rf.needsConsent, Refilled: refilled,
 	})
 }

@@ -55,6 +55,13 @@ func (h *peerEvents) Learn(ctx context.Context, from *ring.Node, keyspace string
 	return err
 }
 
+// HasBackdated implements mover.Learner.
+func (h *peerEvents) HasBackdated(from *ring.Node, t *schema.Table, r token.Range) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.events.HasBackdatedOn(h.heard[from.ID], t.ID, r)
+}
+
 // Inherit implements refill.Others.
 func (h *peerEvents) Inherit(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error {
 	if err := h.Learn(ctx, from, keyspace, token.Ranges{r}); err != nil {

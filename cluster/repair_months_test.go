@@ -79,7 +79,7 @@ func TestRepairedIsTrue(t *testing.T) {
 			}()
 			steps := []func(){
 				m.insert, m.insert, m.backdate, m.backdate, m.remove, m.remove, m.flush, m.purge, m.pass, m.pass, m.round, m.round, m.round,
-				m.backUp, m.restore, m.importOne, m.changeGrace, m.loseFile, m.switchOff, m.deliverLate,
+				m.backUp, m.restore, m.importOne, m.changeGrace, m.loseFile, m.switchOff, m.deliverLate, m.backdateAlone,
 			}
 			m.insert()
 			for range 30 {
@@ -127,14 +127,16 @@ func (m *months) maybe(steps ...func()) {
 	}
 }
 
-func (m *months) insertAt(k int, at int64) {
+func (m *months) insertAt(k int, at int64) { m.insertOn(k, at, m.some(2+m.random.IntN(2))...) }
+
+func (m *months) insertOn(k int, at int64, nodes ...*Node) {
 	m.note("write %d at %d", k, at)
 	var b request.Builder
 	b.Reset(m.table, keyOf(k), token.Murmur3{}.Token(keyOf(k)))
 	b.Row(nil)
 	b.Cell(row.Cell{Column: 2, Value: binary.BigEndian.AppendUint64(nil, uint64(at)), Timestamp: at, Local: row.NoLocal})
 	ms := []request.Mutation{b.Mutation()}
-	for _, n := range m.some(2 + m.random.IntN(2)) {
+	for _, n := range nodes {
 		m.must(n.replica.Apply(ms))
 	}
 	m.model.keyOf[at] = k
@@ -150,6 +152,21 @@ func (m *months) backdate() {
 	for range 3 {
 		m.insertAt(m.random.IntN(monthKeys), m.timestamp()-m.random.Int64N((m.ahead+year).Microseconds()))
 	}
+}
+
+// backdateAlone gives one node old rows, and then takes one of its earlier files. The rows must survive until the next repair.
+func (m *months) backdateAlone() {
+	if m.table.Options.GCGraceSeconds == 0 {
+		m.setGrace(86400)
+	}
+	n := m.some(1)[0]
+	earlier := m.files(n)
+	for k := range monthKeys {
+		m.insertOn(k, m.timestamp()-m.random.Int64N((m.ahead+day).Microseconds()), n)
+	}
+	m.maybe(m.pass, m.flush)
+	m.loseOneOf(n, earlier)
+	m.round()
 }
 
 // deletion makes a deletion now, and returns a function that delivers it to a quorum.
@@ -193,7 +210,6 @@ func (m *months) deliverLate() {
 // excuse allows rows to return if the table purges tombstones before their repair.
 func (m *months) excuse() {
 	if m.table.Options.GCGraceSeconds == 0 {
-
 		maps.DeleteFunc(m.model.deleted, func(_ int64, spread bool) bool { return !spread })
 	}
 }
@@ -363,7 +379,10 @@ func (m *months) restore() {
 // loseFile deletes a data file of a running node. No repair may succeed until the node has replaced that SSTable.
 func (m *months) loseFile() {
 	n := m.some(1)[0]
-	files := m.files(n)
+	m.loseOneOf(n, m.files(n))
+}
+
+func (m *months) loseOneOf(n *Node, files []string) {
 	if len(files) == 0 {
 		return
 	}

@@ -82,6 +82,9 @@ func (rs *repairService) openRepair(note *repairNote) (allData bool) {
 	// This check only starts the recovery early. The same check at the end of the repair decides whether the repair counts.
 	_ = rs.engine.CheckFiles(note.Tables...)
 	for _, id := range note.Tables {
+		if rs.Schema().ByID.Has(id) {
+			_ = rs.events.NoteAbout(tableevents.RepairOpened, id) // the record holds in memory even if it cannot be saved
+		}
 		allData = rs.pins.Begin(id, note.ID) || rs.mayHavePurgedEarly(id) || allData
 	}
 	return allData

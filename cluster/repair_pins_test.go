@@ -158,7 +158,7 @@ func TestLossKeepsMissedUpdate(t *testing.T) {
 }
 
 // TestLossAfterImport loses the last copy of a tombstone after two imports, of which a start makes the second. The imported rows, with the
-// keys 0 and 1, must stay. The deleted row must not return, unless the operator has removed the snapshot of an import.
+// keys 0 and 1, must stay. The deleted row must not return, unless the files of an import's snapshot are lost too.
 func TestLossAfterImport(t *testing.T) {
 	t.Parallel()
 	for _, cleared := range []bool{false, true} {
@@ -173,6 +173,9 @@ func TestLossAfterImport(t *testing.T) {
 			tombstone := m.lastTombstone(2)
 
 			m.load(monthBackup{dir: "backup0"}, n)
+			m.must(n.Tables.ClearSnapshots(func(*admin.Snapshot) bool { return true }))
+			m.jump(11 * day)
+			<-time.After(expireEvery + time.Second)
 			m.must(n.engine.Snapshots().Clear(func(*snapshot.Snapshot) bool { return cleared }))
 			disk := m.stop(n)
 			names, err := disk.List("backup1")

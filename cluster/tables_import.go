@@ -122,11 +122,7 @@ func (ops *tableOps) noteImport(e *storage.Engine, t *schema.Table, b transfer.B
 		i.Previous, purges, err = ops.events.BeforeImport(ops.life, t)
 	}
 	if i.At = ops.events.Mark(); purges {
-		var ttl time.Duration
-		if p := ops.opts.Peers; p == nil || p.NoSchedule { // the repair that removes the snapshot may never come
-			ttl = time.Duration(graceOf(t)) * time.Second
-		}
-		err = e.Snapshots().TakeUnopened(i.Tag(), ops.snapshotOptions(ttl), b.Dir, b.SSTables)
+		err = e.Snapshots().TakeUnopened(i.Tag(), ops.snapshotOptions(0), b.Dir, b.SSTables)
 	}
 	return errors.Join(err, ops.events.Note(tableevents.Imported, i.At, t.ID))
 }
@@ -139,6 +135,9 @@ func (ops *tableOps) isSettledImport(s *snapshot.Snapshot) bool {
 		return ok
 	}
 	shared := ops.imports.repairs.shared(t)
+	if t.Options.GCGraceSeconds > 0 && ops.events.SpreadBefore(t, shared) > i.At*1000 { // tombstone_gc: timeout waits for no repair
+		return true
+	}
 	return len(shared) == 0 || max(ops.events.EmptiedAt(t.ID), ops.events.RepairedAt(t.ID, shared).UnixMilli()) > i.At
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
@@ -114,14 +115,17 @@ func (ops *tableOps) ListSnapshots() ([]admin.Snapshot, error) {
 	all, err := ops.engine.Snapshots().List()
 	out := make([]admin.Snapshot, 0, len(all))
 	for i := range all {
-		out = append(out, adminSnapshot(&all[i]))
+		out = append(out, ops.adminSnapshot(&all[i]))
 	}
 	return out, err
 }
 
 // adminSnapshot converts a snapshot to its admin form.
-func adminSnapshot(s *snapshot.Snapshot) admin.Snapshot {
+func (ops *tableOps) adminSnapshot(s *snapshot.Snapshot) admin.Snapshot {
 	out := admin.Snapshot{Tag: s.Tag, Keyspace: s.Keyspace, Table: s.Table, True: s.Freed, Tables: s.TablesFreed, Size: s.Size, Held: s.Held}
+	if _, ok := refill.ImportOf(s.Tag); ok {
+		out.AwaitsRepair = !ops.isSettledImport(s)
+	}
 	if !s.Created.IsZero() {
 		out.Created = s.Created.UnixMilli()
 	}
@@ -135,7 +139,12 @@ func adminSnapshot(s *snapshot.Snapshot) admin.Snapshot {
 func (ops *tableOps) ClearSnapshots(f func(*admin.Snapshot) bool) error {
 	held := map[string]bool{}
 	return ops.engine.Snapshots().Clear(func(s *snapshot.Snapshot) bool {
-		picked := f(new(adminSnapshot(s)))
+		shown := ops.adminSnapshot(s)
+		picked := f(&shown)
+		if picked && shown.AwaitsRepair {
+			ops.opts.Log.Info("The snapshot of an import is not cleared before the table's next repair", slog.String("snapshot", s.Tag))
+			return false
+		}
 		if picked && s.Held && !held[s.Tag] {
 			held[s.Tag] = true
 			ops.opts.Log.Info("A snapshot is not cleared, because a backup is copying it", slog.String("snapshot", s.Tag))

@@ -37,7 +37,12 @@ const keepRecord = 1 << 20
 // can wait on the Commit until they are durable. After an error nothing was applied. Counter mutations go through ApplyCounter.
 //
 // Deviation: tables of keyspaces with durable_writes = false are logged too.
-func (e *Engine) Apply(ms []request.Mutation) (Commit, error) { return e.write(ms, newWrite) }
+func (e *Engine) Apply(ms []request.Mutation) (Commit, error) {
+	if err := e.hooks.Load().arriving(ms); err != nil {
+		return Commit{}, err
+	}
+	return e.write(ms, newWrite)
+}
 
 // ApplyDecided applies a write that can no longer be taken back, such as the commit of a transaction or a hint. Refusing such a write
 // would block whatever waits for it. So ApplyDecided skips the limits of Check. It may also use the disk space that change data capture
@@ -242,13 +247,21 @@ func (o *Options) tooLarge(ms []request.Mutation, size int) error {
 		ms[0].Table.Keyspace, keys)
 }
 
-// applyMakingRoom applies a decided write of any age. If the write is refused as overloaded, it flushes all tables and tries once more.
+// applyMakingRoom applies a decided write of any age.
 func (e *Engine) applyMakingRoom(ctx context.Context, ms []request.Mutation) error {
 	always := func(*schema.Table, int64) bool { return true }
-	_, err := e.writePinned(ms, always)
+	return e.makingRoom(ctx, func() error {
+		_, err := e.writePinned(ms, always)
+		return err
+	})
+}
+
+// makingRoom runs a write. If the write is refused as overloaded, it flushes all tables and tries once more.
+func (e *Engine) makingRoom(ctx context.Context, write func() error) error {
+	err := write()
 	if full, ok := errors.AsType[*cql.Error](err); ok && full.Code == cql.CodeOverloaded {
 		if err = e.Flush(ctx); err == nil {
-			_, err = e.writePinned(ms, always)
+			err = write()
 		}
 	}
 	return err
@@ -266,7 +279,13 @@ func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[st
 		}
 		return nil
 	}
-	to := archive.Target{FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Apply: e.applyMakingRoom, Flush: e.Flush}
+	apply := func(ctx context.Context, ms []request.Mutation) error {
+		if err := e.makingRoom(ctx, func() error { return e.hooks.Load().arriving(ms) }); err != nil {
+			return err
+		}
+		return e.applyMakingRoom(ctx, ms)
+	}
+	to := archive.Target{FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Apply: apply, Flush: e.Flush}
 	to.Admit, to.LateExpiry = e.hooks.Load().admit, e.root.KeepsLateExpiry()
 	to.AcceptGaps = e.opts.RestoreDespiteGaps
 	if e.archiver != nil { // the restore would take a segment that is still being copied into the same archive for a damaged one

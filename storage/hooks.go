@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -31,6 +32,8 @@ type Hooks struct {
 	// are readable. The tombstones from the time "from" on, in Unix seconds, must then stay until a later repair. The time 0 also says that
 	// an incremental repair would overlook the new data. The hook may write, and its writes become durable no later than the tombstones.
 	Pin func(table *schema.Table, from int64) (arrived func(), err error)
+	// Arriving is called before a new write or a restored write is applied. The hook may write too. If it fails, so does the write.
+	Arriving func([]request.Mutation) error
 	// Delayed reports whether a decided write, such as a hint, needs a call of Pin with the given time.
 	Delayed func(table *schema.Table, from int64) bool
 	// Admit returns an error if a table must not import data at the node's start. That data is what an operator has put in place
@@ -55,6 +58,14 @@ func (h *Hooks) admit(t *schema.Table) error {
 		return nil
 	}
 	return h.Admit(t)
+}
+
+// arriving calls the Arriving hook.
+func (h *Hooks) arriving(ms []request.Mutation) error {
+	if h.Arriving == nil {
+		return nil
+	}
+	return h.Arriving(ms)
 }
 
 // SetHooks replaces the hooks.

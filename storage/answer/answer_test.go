@@ -114,7 +114,7 @@ func TestSurplusSparesImports(t *testing.T) {
 		imported  []int64
 		row, cell bool
 	}{{nil, true, false}, {[]int64{6}, false, true}, {[]int64{6, 9}, false, false}} {
-		spared := Spared{From: func(token.Token) int64 { return 100 }, Imported: func([]byte, [][]byte, bool) ([]int64, error) { return c.imported, nil }}
+		spared := Spared{From: func(token.Token) int64 { return 100 }, Late: func(*Partition, *row.Row, bool) ([]int64, error) { return c.imported, nil }}
 		got, err := Surplus(row.NewLayout(table()), ours, &Answer{}, spared, false)
 		if err != nil || len(got) > 0 != (c.row || c.cell) {
 			t.Fatalf("%+v: %d mutations, %v", c, len(got), err)

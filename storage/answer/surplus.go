@@ -17,8 +17,8 @@ type Spared struct {
 	// Updates spares each cell of which the other side has an older version. Set it unless the result of From comes from a repair, because
 	// the other side may simply have missed the update.
 	Updates bool
-	// Imported returns, in ascending order, the timestamps that imports have brought into a row.
-	Imported func(key []byte, clustering [][]byte, static bool) ([]int64, error)
+	// Late returns, in ascending order, the old timestamps of those parts of a row that have arrived only lately, for example by an import.
+	Late func(p *Partition, r *row.Row, static bool) ([]int64, error)
 }
 
 // Surplus returns mutations that delete the data which the answer "ours" has and the answer "theirs" lacks.
@@ -35,7 +35,7 @@ func Surplus(l *row.Layout, ours, theirs *Answer, spared Spared, thorough bool) 
 		if next < len(theirs.Partitions) && comparePartitions(&theirs.Partitions[next], p) == 0 {
 			other = &theirs.Partitions[next]
 		}
-		s := surplus{l: l, spared: spared, key: p.Key, before: spared.From(p.Token), thorough: thorough}
+		s := surplus{l: l, spared: spared, ours: p, before: spared.From(p.Token), thorough: thorough}
 		if s.before != 0 && s.partition(p, other) {
 			out = append(out, s.b.Mutation())
 		}
@@ -50,7 +50,7 @@ func Surplus(l *row.Layout, ours, theirs *Answer, spared Spared, thorough bool) 
 type surplus struct {
 	l        *row.Layout
 	spared   Spared
-	key      []byte
+	ours     *Partition
 	before   int64
 	thorough bool
 	b        request.Builder
@@ -85,23 +85,23 @@ func (s *surplus) row(r, t *row.Row, static bool) {
 	if t == nil {
 		t = &row.Row{Liveness: row.NoLiveness, Deletion: row.Live}
 	}
-	imported, err := s.spared.Imported(s.key, r.Clustering, static)
+	late, err := s.spared.Late(s.ours, r, static)
 	s.err = cmp.Or(s.err, err)
-	isImported := func(timestamp int64) bool {
-		_, found := slices.BinarySearch(imported, timestamp)
+	isLate := func(timestamp int64) bool {
+		_, found := slices.BinarySearch(late, timestamp)
 		return found && timestamp != row.NoTimestamp
 	}
 	old := func(timestamp int64) bool {
-		return (timestamp < s.before || s.thorough && timestamp >= merge.Timeless(s.l.Table)) && !isImported(timestamp)
+		return (timestamp < s.before || s.thorough && timestamp >= merge.Timeless(s.l.Table)) && !isLate(timestamp)
 	}
 	kept := row.NoStats
 	kept.AddRow(t)
-	// A deletion of the whole row must not hide its imported parts.
-	if isImported(r.Liveness.Timestamp) {
+	// A deletion of the whole row must not hide the parts that have arrived late.
+	if isLate(r.Liveness.Timestamp) {
 		kept.MinTimestamp = min(kept.MinTimestamp, r.Liveness.Timestamp)
 	}
 	for i := range r.Cells {
-		if at := r.Cells[i].Timestamp; isImported(at) {
+		if at := r.Cells[i].Timestamp; isLate(at) {
 			kept.MinTimestamp = min(kept.MinTimestamp, at)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/longlock"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -34,6 +35,8 @@ type Acceptor interface {
 // ranges of a keyspace were repaired. Learn may be called for several sources at once.
 type Learner interface {
 	Learn(ctx context.Context, from *ring.Node, keyspace string, ranges token.Ranges) error
+	// HasBackdated reports whether a source of Learn has got rows with old timestamps since the last repair of a range.
+	HasBackdated(from *ring.Node, t *schema.Table, r token.Range) bool
 }
 
 // Data copies and removes the data of one node. All exported fields but Learner and Gaps must be set.
@@ -117,6 +120,10 @@ type piece struct {
 	streamed bool
 	// partial is set if a replica that is down may have rows that the sources lack.
 	partial bool
+	// leaving and staying are the old replicas that give the range up, and the live ones that keep it.
+	leaving, staying []*ring.Node
+	// backdated is set if Learner.HasBackdated is true for a leaving replica.
+	backdated bool
 }
 
 // Copy copies the data that this node needs for a move, and returns when they are durable.
@@ -149,11 +156,27 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err := d.Coordinator.Sweep(ctx, rest); err != nil {
 		return err
 	}
+	d.spreadBackdated(ctx, pieces)
 	if err := errors.Join(d.noteGaps(pieces), d.Engine.Sync()); err != nil {
 		return err
 	}
 	d.Log.Info("This node has its share of the data", slog.String("operation", string(m.Kind)))
 	return nil
+}
+
+// spreadBackdated gives the staying replicas the rows with old timestamps that only a leaving replica had. Only that replica knows when the
+// rows have arrived. So after a loss of tombstones, this node would take them for deleted rows if no other replica had them. A failure does
+// not stop the move, which must not depend on the staying replicas.
+func (d *Data) spreadBackdated(ctx context.Context, pieces []*piece) {
+	sweep := &coordinator.Sweep{Window: d.Window}
+	for _, p := range pieces {
+		if p.backdated && len(p.staying) > 0 {
+			sweep.Parts = append(sweep.Parts, coordinator.Part{Table: p.table, Range: p.ranges, Among: d.Coordinator.PullFrom(p.staying)})
+		}
+	}
+	if err := d.Coordinator.Sweep(ctx, sweep); err != nil && ctx.Err() == nil {
+		d.Log.Warn("Some imported or backdated rows may be only on this node: run nodetool repair after the move", slog.Any("reason", err))
+	}
 }
 
 // noteGaps records the ranges that were copied while a needed replica was down. This node does not serve those ranges until that replica
@@ -187,6 +210,8 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 				continue
 			}
 			var asked []*ring.Node
+			leaving := x.Losers()
+			staying := sliceutil.Filter(x.Old, func(n *ring.Node) bool { return !ring.Has(leaving, n.ID) && d.usable(s, n) })
 			for _, t := range tables {
 				if t.Keyspace != keyspace {
 					continue
@@ -201,7 +226,7 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 					d.Log.Warn("No replica of a range is left, so it starts empty", slog.String("keyspace", keyspace), slog.String("end", d.Partitioner.Format(x.End)))
 					break
 				}
-				pieces = append(pieces, &piece{table: t, ranges: x.Range, sources: sources, partial: partial})
+				pieces = append(pieces, &piece{table: t, ranges: x.Range, sources: sources, partial: partial, leaving: leaving, staying: staying})
 				for _, n := range sources {
 					if n.ID == d.Self || ring.Has(asked, n.ID) {
 						continue
@@ -215,7 +240,7 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 			}
 		}
 	}
-	return pieces, d.inherit(ctx, legacies)
+	return pieces, d.inherit(ctx, legacies, pieces)
 }
 
 // legacy names one source node and some ranges of a keyspace. Besides the rows, this node must copy two things from that source: the
@@ -235,7 +260,7 @@ const answerBytes, maxInheriting = 1 << 20, 32
 //
 // One request covers many ranges. If there are few sources, each gets several requests at once, so that a large Paxos state uses the full
 // bandwidth.
-func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
+func (d *Data) inherit(ctx context.Context, legacies []*legacy, pieces []*piece) error {
 	atOnce := int(min(d.Window/answerBytes, maxInheriting))
 	var sources []*ring.Node
 	var parts []legacy
@@ -259,6 +284,9 @@ func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
 			return err
 		}); err != nil {
 			return err
+		}
+		for _, p := range pieces {
+			p.backdated = slices.ContainsFunc(p.leaving, func(n *ring.Node) bool { return learner.HasBackdated(n, p.table, p.ranges) })
 		}
 	}
 	return forEach(ctx, parts, atOnce, func(l legacy) error { return d.Acceptor.Inherit(ctx, d.Coordinator, l.from, l.keyspace, l.ranges) })

@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // Others fetches from other nodes the two things that a Filler needs besides rows: their Paxos state, and how far they have purged
@@ -58,6 +59,8 @@ type Options struct {
 	ByTime bool
 	// LastImport returns the time of the last import into a table on this node, in milliseconds, or 0.
 	LastImport func(*schema.Table) int64
+	// Backdated returns the timestamps of a row that are below a time, although they were written since (see backdated.Log.Since).
+	Backdated func(ctx context.Context, micros int64, table schema.UUID, key []byte, r *row.Row) ([]int64, error)
 	// Pruning is called before the Filler removes deleted rows from a table. Such rows survive here because this node has lost their
 	// tombstones, and the other replicas have already purged those tombstones.
 	Pruning func(ctx context.Context, t *schema.Table) error
@@ -463,7 +466,9 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 		}
 		return micros
 	}
-	spared := answer.Spared{From: before, Imported: w.imports.timestamps}
+	spared := answer.Spared{From: before, Late: func(p *answer.Partition, x *row.Row, static bool) ([]int64, error) {
+		return w.arrivedSince(ctx, before(p.Token), p.Key, *x, static)
+	}}
 	spared.Updates = w.ByTime || w.table.Options.GCGraceSeconds == 0 || w.table.Counter // a counter's cell is a sum of many updates
 	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Spared: spared, Timeless: timeless, Begin: func() error {
 		if w.LastImport(w.table) != w.imports.last {
@@ -477,4 +482,20 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 		w.removals++
 		return nil
 	}})
+}
+
+// arrivedSince returns, in ascending order, the timestamps that imports and backdated writes have brought into a row since a time.
+func (w *filling) arrivedSince(ctx context.Context, micros int64, key []byte, r row.Row, static bool) ([]int64, error) {
+	if static {
+		r.Clustering = nil
+	}
+	written, err := w.Backdated(ctx, micros, w.table.ID, key, &r)
+	if err != nil {
+		return nil, err
+	}
+	if w.table.Options.GCGraceSeconds == 0 { // the time is then only seconds ago, and no repair has spread the imports before it
+		micros = 0
+	}
+	imported, err := w.imports.timestamps(micros, key, r.Clustering, static)
+	return slices.Sorted(slices.Values(append(written, imported...))), err
 }

@@ -93,6 +93,7 @@ func newSite(t *testing.T, replicas int) *site {
 				Coordinator: coordinator.New(coordinator.Options{Self: n, Replica: r, Net: s, Clock: s, Token: by.Token, Placement: placement, Micros: micros}),
 				Alive:       s.Alive, Lost: func(n *ring.Node) bool { return s.members[n.ID[0]].lost.Load() },
 				Others: func() refill.Others { return s }, Pruning: func(context.Context, *schema.Table) error { return nil },
+				Backdated:    func(context.Context, int64, schema.UUID, []byte, *row.Row) ([]int64, error) { return nil, nil },
 				NeedsConsent: func(t *schema.Table) bool { return t == s.table }, LastImport: func(*schema.Table) int64 { return 0 },
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
@@ -38,7 +37,13 @@ type imports struct {
 	// last is the time of the last import, and unknown that of the last import whose snapshot is missing or damaged. Both may be 0.
 	last, unknown int64
 	readers       []*sstable.Reader
-	projections   []*sstable.Projection
+	files         []importedFile
+}
+
+// importedFile is an SSTable of an import.
+type importedFile struct {
+	Import
+	rows *sstable.Projection
 }
 
 func openImports(ctx context.Context, keeper *snapshot.Keeper, t *schema.Table, last int64) (*imports, error) {
@@ -52,7 +57,7 @@ func openImports(ctx context.Context, keeper *snapshot.Keeper, t *schema.Table, 
 	}
 	previous := map[int64]int64{}
 	for _, s := range all {
-		if i, ok := ImportOf(s.Tag); ok && s.ID == t.ID && m.add(ctx, keeper, &s, t) == nil {
+		if i, ok := ImportOf(s.Tag); ok && s.ID == t.ID && m.add(ctx, keeper, &s, t, i) == nil {
 			previous[i.At] = i.Previous
 		}
 	}
@@ -63,7 +68,7 @@ func openImports(ctx context.Context, keeper *snapshot.Keeper, t *schema.Table, 
 }
 
 // add opens the SSTables of a snapshot. It verifies them, because they may be links to the very files that were damaged.
-func (m *imports) add(ctx context.Context, keeper *snapshot.Keeper, s *snapshot.Snapshot, t *schema.Table) error {
+func (m *imports) add(ctx context.Context, keeper *snapshot.Keeper, s *snapshot.Snapshot, t *schema.Table, i Import) error {
 	list, err := keeper.SSTables(s)
 	if err != nil {
 		return err
@@ -78,7 +83,7 @@ func (m *imports) add(ctx context.Context, keeper *snapshot.Keeper, s *snapshot.
 		if err = errors.Join(err, r.VerifyUntil(ctx.Err)); err != nil {
 			return err
 		}
-		m.projections = append(m.projections, p)
+		m.files = append(m.files, importedFile{i, p})
 	}
 	return nil
 }
@@ -90,8 +95,9 @@ func (m *imports) close() {
 	}
 }
 
-// timestamps implements answer.Spared.Imported.
-func (m *imports) timestamps(key []byte, clustering [][]byte, static bool) (out []int64, err error) {
+// timestamps returns the timestamps that imports have brought into a row since a time in microseconds. An older copy of the node's folder
+// still has the snapshots of earlier imports, whose rows may have been spread and deleted since.
+func (m *imports) timestamps(since int64, key []byte, clustering [][]byte, static bool) (out []int64, err error) {
 	add := func(r *row.Row) {
 		if r == nil {
 			return
@@ -105,8 +111,11 @@ func (m *imports) timestamps(key []byte, clustering [][]byte, static bool) (out 
 	if at := (row.Bound{Values: clustering, Inclusive: true}); !static {
 		wanted = append(wanted, row.Slice{Start: at, End: at})
 	}
-	for _, projection := range m.projections {
-		p, err := projection.Lookup(key, wanted, false)
+	for _, f := range m.files {
+		if f.At*1000 < since {
+			continue
+		}
+		p, err := f.rows.Lookup(key, wanted, false)
 		switch {
 		case err != nil:
 			return nil, err
@@ -122,6 +131,5 @@ func (m *imports) timestamps(key []byte, clustering [][]byte, static bool) (out 
 			}
 		}
 	}
-	slices.Sort(out)
 	return out, nil
 }

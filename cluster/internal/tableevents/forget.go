@@ -18,7 +18,7 @@ const (
 // must not stop a DROP, and a record that stays does no harm.
 func (g *Log) Forget(table schema.UUID) {
 	g.elsewhere.Delete(table)
-	_ = g.remove(table, pinned, Imported, ImportSorted, ImportRepaired)
+	_ = g.remove(table, pinned, RepairOpened, Backdated, Imported, ImportSorted, ImportRepaired)
 	if !g.Records()[Dropped].Has(table) { // a node without peers records no drops
 		_ = g.remove(table, Truncated, TruncationBegun, TruncationCompleted)
 	}
@@ -49,7 +49,7 @@ func (g *Log) forgetOldDrops() {
 	g.forgetDue.Store(g.Clock.Count() + (dropKept / 10).Microseconds())
 	f := g.Records()
 	outdated := g.outdated(f)
-	for _, kind := range []Kind{pinned, Imported, ImportSorted, ImportRepaired, Truncated, TruncationCompleted, TruncationBegun, Dropped} {
+	for _, kind := range []Kind{pinned, RepairOpened, Backdated, Imported, ImportSorted, ImportRepaired, Truncated, TruncationCompleted, TruncationBegun, Dropped} {
 		for id := range f[kind].Keys() {
 			if outdated(kind, id) {
 				_ = g.remove(id, kind)

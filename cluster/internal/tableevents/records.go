@@ -46,6 +46,10 @@ const (
 	// fetching the Paxos ballots of all other nodes. Both records have the zero table id.
 	JoinedBare     Kind = "joined bare"
 	BallotsFetched Kind = "ballots fetched"
+	// RepairOpened is the time at which the last repair of a table began, whether or not it has succeeded.
+	RepairOpened Kind = "repair opened"
+	// Backdated is the time of the last write whose timestamp is older than the table's last repair.
+	Backdated Kind = "backdated"
 	// repaired is the kind that holds a table's repairs, as the JSON of a []autorepair.Repaired.
 	repaired Kind = "repaired"
 	// pinned is the kind that says which tombstones of a table wait for a further repair, as the JSON of a []autorepair.Pin.

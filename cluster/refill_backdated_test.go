@@ -1,0 +1,111 @@
+package cluster
+
+import (
+	"math"
+	"path"
+	"slices"
+	"testing"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// backdatedKeys leaves one key of the table for a deleted row.
+const backdatedKeys = monthKeys - 1
+
+// backdaters prepare a way to give a node alone the value 7 for each key below backdatedKeys, with a timestamp from before all repairs.
+var backdaters = map[string]func(m *months, n *Node) (deliver func()){
+	"write": func(m *months, n *Node) func() { return func() { m.writeBackdated(n) } },
+	"import": func(m *months, n *Node) func() {
+		m.writeBackdated(n)
+		m.copyFiles(n, "backup")
+		m.must(n.Truncator.Truncate(m.t.Context(), m.table))
+		return func() { m.load(monthBackup{dir: "backup"}, n) }
+	},
+	"commit log": func(m *months, n *Node) func() {
+		disk := m.machines[n.self.Internode].fs
+		m.writeBackdated(n)
+		m.must(n.engine.Sync())
+		segment, err := vfs.ReadFile(disk, path.Join(n.opts.Dir, "commitlog", "commitlog-0000000000000001.log"), 1<<20)
+		m.must(err, vfs.WriteFile(disk, "archived.log", segment), n.Truncator.Truncate(m.t.Context(), m.table))
+		return func() {
+			_, err := n.Tables.RestoreLog(m.t.Context(), math.MaxInt64, func(yield func(string, error) bool) { yield("archived.log", nil) })
+			m.must(err)
+		}
+	},
+}
+
+func (m *months) writeBackdated(n *Node) {
+	for k := range backdatedKeys {
+		m.must(n.replica.Apply(m.cell(k, 7, 1000)))
+	}
+}
+
+// eachBackdater runs a test for each way in which the third node can get old rows.
+func eachBackdater(t *testing.T, test func(m *months, n *Node, deliver func())) {
+	for name, prepare := range backdaters {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			harness.Bubble(t, func(t *testing.T) {
+				m := newMonths(t, 1)
+				test(m, m.nodes[2], prepare(m, m.nodes[2]))
+			})
+		})
+	}
+}
+
+// TestLossKeepsBackdated loses the last copy of a tombstone. The deleted row must go, and older rows that have arrived since must stay.
+func TestLossKeepsBackdated(t *testing.T) {
+	t.Parallel()
+	eachBackdater(t, func(m *months, n *Node, deliver func()) {
+		for _, x := range m.nodes { // for this key, the backdated write is an update
+			m.must(x.replica.Apply(m.cell(0, 5, 999)))
+		}
+		tombstone := m.lastTombstone(backdatedKeys)
+		deliver()
+		m.must(n.engine.Sync())
+		disk := m.stop(n)
+		m.must(disk.Remove(tombstone + sstable.CompData))
+		n = m.resume(n, disk)
+		m.awaitWhole(n)
+		if got := m.values(n); !slices.Equal(got[:backdatedKeys], slices.Repeat([]int64{7}, backdatedKeys)) || got[backdatedKeys] == 1 {
+			m.t.Errorf("the values are %v, want 7 for each key but the deleted last one", got)
+		}
+	})
+}
+
+// TestOldCopyWithBackdated starts a node from a copy that still awaits the repair of some rows. One of them was deleted and purged since.
+func TestOldCopyWithBackdated(t *testing.T) {
+	t.Parallel()
+	eachBackdater(t, func(m *months, n *Node, deliver func()) {
+		m.lastTombstone(backdatedKeys)
+		deliver()
+		n = m.putBackAfter(n, func() {
+			m.deleteOn(0, m.nodes...)
+			for range 2 {
+				m.jump(11 * day)
+				m.repair(admin.RepairOptions{Full: true}, "successfully")
+			}
+			m.compact(m.nodes...)
+		})
+		if m.expect(1, backdatedKeys, 7, n); m.values(n)[0] == 7 {
+			m.t.Error("the deleted row is back")
+		}
+	})
+}
+
+// TestMoveSpreadsBackdated checks that old rows do not stay on one replica when the node that knows of their arrival leaves.
+func TestMoveSpreadsBackdated(t *testing.T) {
+	t.Parallel()
+	eachBackdater(t, func(m *months, n *Node, deliver func()) {
+		m.lastTombstone(backdatedKeys)
+		deliver()
+		m.next = m.ahead
+		m.add()
+		m.awaitUp()
+		m.must(n.Members.Decommission(m.t.Context(), false))
+		m.expect(0, backdatedKeys, 7, m.nodes[:2]...)
+	})
+}
