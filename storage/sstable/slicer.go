@@ -71,7 +71,6 @@ func (s *slicer) seek(c row.Cut) {
 	if len(c.Values) == 0 && !c.After {
 		// The slice begins at the start of the partition, so there is nothing to skip.
 		s.begun = true
-
 		return
 	}
 	b, err := s.blocks.floor(c)
