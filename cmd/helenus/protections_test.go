@@ -22,10 +22,12 @@ func TestEmptyVariableKeepsProtection(t *testing.T) {
 		return name
 	}
 	for variable, value := range map[string]string{
-		"CASSANDRA_AUTHENTICATOR":       "PasswordAuthenticator",
-		"HELENUS_AUDIT_LOGGING_OPTIONS": "{enabled: true}",
-		"HELENUS_CONFIG":                file("authenticator: PasswordAuthenticator\n"),
-		"HELENUS_ADMIN_TOKEN_FILE":      file("a-token-of-sufficient-length-for-the-admin-port"),
+		"CASSANDRA_AUTHENTICATOR":         "PasswordAuthenticator",
+		"HELENUS_AUDIT_LOGGING_OPTIONS":   "{enabled: true}",
+		"HELENUS_SUPERUSER_PASSWORD":      "change-me",
+		"HELENUS_SUPERUSER_PASSWORD_FILE": file("change-me"),
+		"HELENUS_CONFIG":                  file("authenticator: PasswordAuthenticator\n"),
+		"HELENUS_ADMIN_TOKEN_FILE":        file("a-token-of-sufficient-length-for-the-admin-port"),
 	} {
 		dir := t.TempDir()
 		with := func(env ...string) *exec.Cmd {

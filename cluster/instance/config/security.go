@@ -117,7 +117,7 @@ func (c *Config) noteSecurity(at, name string, v *yaml.Node) {
 		if isEmpty(v) {
 			c.empty = append(c.empty, fmt.Sprintf("%s: %s is empty, and has no effect", at, shown))
 			c.Protections.SetEmpty(name, at)
-		} else if name != AtRestName && !strings.HasPrefix(name, "superuser_") { // the stored files and roles keep these protections on
+		} else if name != AtRestName && !strings.HasPrefix(name, "superuser_") { // the stored files keep encryption on, and a password sets authenticator
 			c.Protections.Set(name, !turnsOff(cmp.Or(member(v, "class_name"), member(v, "enabled"), member(v, "internode_encryption"), v).Value))
 		}
 	}

@@ -61,7 +61,11 @@ func (g *Given) Check(fsys vfs.FS, dir string) error {
 	}
 	for _, name := range before {
 		block, _, _ := strings.Cut(name, ".")
-		if where := cmp.Or(g.empty[name], g.empty[block], g.empty[All]); where != "" && !g.on[name] {
+		where := cmp.Or(g.empty[name], g.empty[block], g.empty[All])
+		if name == "authenticator" { // a superuser's password turns logins on, even beside AllowAllAuthenticator
+			where = cmp.Or(where, g.empty["superuser_password"], g.empty["superuser_password_file"])
+		}
+		if where != "" && !g.on[name] {
 			return fmt.Errorf("%s is empty, which would turn off %s. Give it a value, or remove it to run without that protection", where, name)
 		}
 	}
@@ -81,9 +85,17 @@ func (g *Given) Remember(fsys vfs.FS, dir string) error {
 }
 
 func read(fsys vfs.FS, dir string) ([]string, error) {
-	text, err := vfs.ReadSealed(fsys, path.Join(dir, fileName), maxFileBytes)
+	name := path.Join(dir, fileName)
+	sealed, err := vfs.ReadFile(fsys, name, maxFileBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
+	} else if err != nil {
+		return nil, err
 	}
-	return strings.Fields(string(text)), err
+	// Any text reads as a list of names, so only the seal shows that the file is whole.
+	text, err := vfs.Unseal(sealed)
+	if err != nil || len(text) == len(sealed) {
+		return nil, fmt.Errorf("%s: %w", name, vfs.ErrDamaged)
+	}
+	return strings.Fields(string(text)), nil
 }
