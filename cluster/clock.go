@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/crypt"
 )
 
 // timers implements coordinator.Clock with the real monotonic clock.
@@ -48,7 +49,7 @@ func (n *core) openClock() (lastRan time.Time) {
 	o := clock.Options{Wall: n.opts.Wall, Member: n.opts.Peers != nil}
 	if n.opts.Dir != "" {
 		var err error
-		if o.Past, err = clock.ReadPast(n.opts.FS, n.opts.Dir); err != nil {
+		if o.Past, err = clock.ReadPast(n.opts.FS, n.opts.Dir); err != nil && !crypt.IsKeyError(err) { // a missing key ends the start
 			n.opts.Log.Warn("The time of the last run is lost, so a clock that is behind it goes unnoticed", slog.Any("reason", err))
 		}
 	}
