@@ -113,7 +113,9 @@ func TestLightBesideScans(t *testing.T) {
 			}
 		}
 		s.Run(s.Login("b"), "SELECT * FROM system.local")
-		if len(ended) > cap(ended)/4 {
+		if harness.Race {
+			t.Log("The order of the answers is not checked, because the race detector shuffles the goroutines.")
+		} else if len(ended) > cap(ended)/4 {
 			t.Errorf("on %d nodes, the light requests have waited for %d scans", len(s.Nodes), len(ended))
 		}
 	})
