@@ -201,7 +201,7 @@ func (f *FS) Rename(from, to string) error {
 	err := f.rename(from, to)
 	// Some Windows volumes cannot replace an open file. Stat and RewriteFolder open files for a moment, and the owners do not know that.
 	for try := 0; try < renameTries && f.Keys() != nil && errors.Is(err, fs.ErrPermission); try++ {
-		time.Sleep(time.Millisecond)
+		time.Sleep(time.Millisecond) //nolint:forbidigo // the pauses add up to a second, and nothing tells when the file is closed
 		err = f.rename(from, to)
 	}
 	if err == nil {
