@@ -202,6 +202,7 @@ func (n *Node) open(ctx context.Context, random *rand.Rand) error {
 // Close makes what was written durable and closes the node. No other call may be in flight or follow.
 func (n *Node) Close() error {
 	n.end()
+	n.Refills.missed.reporter.Close()
 	n.Feeds.close()
 	if s := n.Repairs.schedule.Load(); s != nil {
 		s.loop.Close()
@@ -234,6 +235,7 @@ func (n *Node) Drain(ctx context.Context) error {
 	if err := n.Clients.StopClients(ctx); err != nil {
 		return err
 	}
+	n.Refills.missed.reporter.Close()
 	n.Gossiper.Leave()
 	if p := n.peers; p != nil {
 		if err := p.gossip.Switch(false); err != nil {

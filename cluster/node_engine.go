@@ -138,9 +138,9 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 		Self: n.self, Replica: local, Net: n.net, Clock: timers{}, Count: n.clock.Count, Trusted: n.clock.Trusted,
 		Token: token, Micros: n.clock.Timestamp, Random: rand.Int64N, NewID: n.uuids.Next,
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },
-		Timeouts:  n.opts.Timeouts,
-		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
-		Held:      func(t *schema.Table) request.Held { return storage.HeldBy(engine, t.ID) }, PeerLacksPaxosRead: n.clock.PeerLacksClockReports,
+		Timeouts:  n.opts.Timeouts, Misses: n.Refills.missed.reporter,
+		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
+		Held:  func(t *schema.Table) request.Held { return storage.HeldBy(engine, t.ID) }, PeerLacksPaxosRead: n.clock.PeerLacksClockReports,
 		Placement: n.placementOf, TruncatedAt: n.events.EmptiedAt, Purged: n.events.PurgedAnywhere, Lacks: n.gaps.Touches, Fence: n.Members.fence,
 	})
 	return local, nil

@@ -93,6 +93,7 @@ func (n *Node) serve() {
 	})
 	n.coord.Serve(late, spawn)
 	late.Handle(messaging.RepairNote, n.Repairs.serveRepairNote)
+	late.Handle(messaging.Missed, n.Refills.missed.serve)
 	n.Members.startMover()
 	if n.opts.PurgeByTime && n.opts.Dir != "" {
 		n.background.Go(n.Repairs.renewHeartbeat)

@@ -28,26 +28,28 @@ type refillService struct {
 	*core
 	members  *membership
 	salvager *salvager
+	missed   *missedWrites
 	// These are set before the engine counts as open.
 	filler    *refill.Filler
 	backdated *backdated.Log
 }
 
 func newRefillService(n *core, members *membership) *refillService {
-	return &refillService{core: n, members: members, salvager: &salvager{core: n, found: make(chan struct{}, 1)}}
+	return &refillService{core: n, members: members, missed: newMissedWrites(n), salvager: &salvager{core: n, found: make(chan struct{}, 1)}}
 }
 
 // newFiller creates the refill.Filler, which fetches the rows that this node has lost.
 func (rf *refillService) newFiller(refilled func(*schema.Table) error) *refill.Filler {
 	return refill.NewFiller(refill.Options{
 		Gaps: rf.gaps, Self: rf.self.ID, Engine: rf.engine, Coordinator: rf.coord, Alive: rf.alive, Rejoin: rf.rejoin, Log: rf.opts.Log,
-		Placement:  rf.placementOf,
-		ByTime:     rf.opts.PurgeByTime,
-		Lost:       func(x *ring.Node) bool { return rf.metadata().IsLost(x.ID) },
-		Others:     func() refill.Others { return &peerEvents{core: rf.core} },
-		LastImport: func(t *schema.Table) int64 { return rf.events.Records().Millis(tableevents.Imported, t.ID) },
-		Backdated:  rf.backdated.Since,
-		Pruning:    rf.beforePruning, NeedsConsent: rf.needsConsent, Refilled: refilled,
+		Placement: rf.placementOf,
+		ByTime:    rf.opts.PurgeByTime,
+		Lost:      func(x *ring.Node) bool { return rf.metadata().IsLost(x.ID) },
+		Others:    func() refill.Others { return &peerEvents{core: rf.core} },
+		Arrivals:  func(t *schema.Table) refill.Arrivals { return arrivalsIn(rf.events.Records(), t) },
+		Backdated: rf.backdated.Since,
+		Pruning:   rf.beforePruning, NeedsConsent: rf.needsConsent,
+		Refilled: func(t *schema.Table) error { return errors.Join(rf.noteLostRecords(t), refilled(t)) },
 	})
 }
 
@@ -142,6 +144,11 @@ var paxosID = schema.TableID("system", "paxos")
 
 // startRefills begins to replace damaged SSTables and to fetch lost rows.
 func (rf *refillService) startRefills() {
+	if rf.opts.Storage.DiskLost {
+		if err := rf.events.NoteBackdatedLost(); err != nil {
+			rf.opts.Log.Warn("Cannot record that the lost disk may have held records of backdated writes", slog.Any("reason", err))
+		}
+	}
 	rf.background.Go(func() { rf.filler.Run(rf.life) })
 	rf.background.Go(func() { rf.salvager.run(rf.life, rf.engine) })
 	if rf.opts.Peers == nil {
@@ -152,6 +159,9 @@ func (rf *refillService) startRefills() {
 		rf.opts.Log.Warn("Cannot record the node's first start", slog.Any("reason", err))
 	}
 	rf.background.Go(rf.keepPaxosSmall)
+	if rf.engine.HasFiles() {
+		rf.background.Go(rf.missed.keepFlushed)
+	}
 	// Fetch the other nodes' records of truncations, drops and repairs. A node that was down needs the repair times to replay its batch
 	// log, and a new node needs the truncations.
 	rf.background.Go(func() {

@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // This file decides which writes a node records as backdated, and for how long (see package backdated).
@@ -21,13 +22,14 @@ func (rf *refillService) arriving(ms []request.Mutation) error {
 	}
 	for i := range ms {
 		m, t := &ms[i], ms[i].Table
-		// Without a grace, a write counts as old right after its arrival, whatever its timestamp. A view gets its rows from each replica of
-		// its base table.
-		if t.Options.GCGraceSeconds == 0 || t.View != nil || m.Stats.MinTimestamp >= rf.clock.Trusted().Add(-autorepair.Slack(t)).UnixMicro() {
+		misleads := func(below int64) bool { return m.Stats.MinTimestamp < below || m.Stats.MaxTimestamp >= row.Timeless }
+		// Without a grace, every write counts as old right after its arrival, and package missed protects it. A view gets its rows from each
+		// replica of its base table.
+		if t.Options.GCGraceSeconds == 0 || t.View != nil || !misleads(rf.clock.Trusted().Add(-autorepair.Slack(t)).UnixMicro()) {
 			continue
 		}
 		below, ok := rf.events.BackdatedBelow(t, m.Token)
-		if !ok || m.Stats.MinTimestamp >= below {
+		if !ok || !misleads(below) {
 			continue
 		}
 		if err := rf.backdated.Add(m, below); err != nil {
@@ -36,6 +38,18 @@ func (rf *refillService) arriving(ms []request.Mutation) error {
 		if err := rf.events.NoteAbout(tableevents.Backdated, t.ID); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// noteLostRecords is called for each table that has lost rows. Two local tables hold the records of late arrivals, which no other node
+// can give back.
+func (rf *refillService) noteLostRecords(t *schema.Table) error {
+	switch t.ID {
+	case eventsID:
+		return rf.events.Note(tableevents.Untraced, rf.clock.Trusted().UnixMilli(), schema.UUID{})
+	case rf.backdated.Table.ID:
+		return rf.events.NoteBackdatedLost()
 	}
 	return nil
 }

@@ -4,9 +4,13 @@ import (
 	"math"
 	"path"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -107,5 +111,51 @@ func TestMoveSpreadsBackdated(t *testing.T) {
 		m.awaitUp()
 		m.must(n.Members.Decommission(m.t.Context(), false))
 		m.expect(0, backdatedKeys, 7, m.nodes[:2]...)
+	})
+}
+
+// awaitDoubt waits until a node asks the operator about rows that may be deleted. The node must not serve them meanwhile.
+func (m *months) awaitDoubt(n *Node, deleted int) {
+	harness.Await(m.t, "the node asks for a scrub", func() bool { return strings.Contains(strings.Join(n.Refills.filler.Waits(), " "), "nodetool scrub k") })
+	if v, err := m.read(n, deleted, cql.Quorum); v > 0 || err != nil || !n.gaps.HasKey(m.table, keyOf(deleted)) {
+		m.t.Errorf("the deleted key has the value %d, or its range is open: %v", v, err)
+	}
+}
+
+func (m *months) scrub(n *Node) {
+	m.must(n.Tables.Rewrite(m.t.Context(), admin.Rewrite{Kind: "scrub"}, []*schema.Table{m.table}))
+}
+
+// TestLostRecordOfBackdated loses both a tombstone and the record of some backdated writes. The node may not guess.
+func TestLostRecordOfBackdated(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newMonths(t, 1)
+		n, tombstone := m.nodes[2], m.lastTombstone(backdatedKeys)
+		m.writeBackdated(n)
+		record := m.flushed(n, n.Refills.backdated.Table, sstable.CompData)
+		disk := m.stop(n)
+		m.must(disk.Remove(tombstone+sstable.CompData), disk.Remove(record))
+		n = m.resume(n, disk)
+		m.awaitDoubt(n, backdatedKeys)
+		m.expect(0, backdatedKeys, 7, n)
+		m.writeBackdated(n)
+		m.scrub(n)
+		m.expectKept(n, 0, backdatedKeys)
+	})
+}
+
+// TestTwoLossesKeepBackdated damages two replicas at once, of which only one knows when some old rows have arrived.
+func TestTwoLossesKeepBackdated(t *testing.T) {
+	t.Parallel()
+	eachBackdater(t, func(m *months, _ *Node, deliver func()) {
+		m.lastTombstone(backdatedKeys)
+		deliver()
+		damaged := m.loseTombstones(m.nodes[1:]...)
+		<-time.After(time.Minute)
+		for _, n := range damaged {
+			m.awaitWhole(n)
+			m.expect(0, backdatedKeys, 7, n)
+		}
 	})
 }

@@ -50,7 +50,7 @@ func (h *peerEvents) Learn(ctx context.Context, from *ring.Node, keyspace string
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range tablesOf(h.Schema(), keyspace) {
-		err = errors.Join(err, h.events.Inherit(theirs, t.ID, ranges))
+		err = errors.Join(err, h.events.Inherit(theirs, t.ID, ranges), h.events.NoteMissed(t.ID, 0, theirs.Missed(t.ID)...))
 	}
 	return err
 }
@@ -59,7 +59,12 @@ func (h *peerEvents) Learn(ctx context.Context, from *ring.Node, keyspace string
 func (h *peerEvents) HasBackdated(from *ring.Node, t *schema.Table, r token.Range) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.events.HasBackdatedOn(h.heard[from.ID], t.ID, r)
+	return h.events.HasBackdatedOn(h.heard[from.ID], t, r)
+}
+
+// NoteUntraced implements mover.Learner.
+func (h *peerEvents) NoteUntraced(t *schema.Table) error {
+	return h.events.NoteAbout(tableevents.Untraced, t.ID)
 }
 
 // Inherit implements refill.Others.
@@ -71,7 +76,24 @@ func (h *peerEvents) Inherit(ctx context.Context, from *ring.Node, keyspace stri
 }
 
 // Purged implements refill.Others.
-func (h *peerEvents) Purged(ctx context.Context, of *ring.Node, t *schema.Table, imported int64) (refill.Purged, error) {
+func (h *peerEvents) Purged(ctx context.Context, of *ring.Node, t *schema.Table) (refill.Purged, error) {
 	theirs, err := h.ask(ctx, of)
-	return h.events.PurgedOn(theirs, t, imported), err
+	return h.events.PurgedOn(theirs, t), err
+}
+
+// Arrivals implements refill.Others.
+func (h *peerEvents) Arrivals(ctx context.Context, of *ring.Node, t *schema.Table) (refill.Arrivals, error) {
+	theirs, err := h.ask(ctx, of)
+	return arrivalsIn(theirs, t), err
+}
+
+func arrivalsIn(f tableevents.Records, t *schema.Table) refill.Arrivals {
+	a := refill.Arrivals{
+		Imported: f.Millis(tableevents.Imported, t.ID), Unkept: f.Millis(tableevents.ImportUnkept, t.ID),
+		Backdated: f.Millis(tableevents.Backdated, t.ID), Untraced: f.UntracedUntil(t.ID), Missed: f.Missed(t.ID),
+	}
+	if t.View != nil { // its rows have the timestamps of the base table's rows
+		a.Missed = append(a.Missed, f.Missed(t.View.Base)...)
+	}
+	return a
 }

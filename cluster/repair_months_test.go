@@ -16,6 +16,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -79,7 +80,7 @@ func TestRepairedIsTrue(t *testing.T) {
 			}()
 			steps := []func(){
 				m.insert, m.insert, m.backdate, m.backdate, m.remove, m.remove, m.flush, m.purge, m.pass, m.pass, m.round, m.round, m.round,
-				m.backUp, m.restore, m.importOne, m.changeGrace, m.loseFile, m.switchOff, m.deliverLate, m.backdateAlone,
+				m.backUp, m.restore, m.importOne, m.changeGrace, m.loseFile, m.switchOff, m.deliverLate, m.backdateAlone, m.writeAlone,
 			}
 			m.insert()
 			for range 30 {
@@ -91,11 +92,14 @@ func TestRepairedIsTrue(t *testing.T) {
 	}
 }
 
-func newMonths(t *testing.T, seed uint64) *months {
+func newMonths(t *testing.T, seed uint64) *months { return newMonthsWith(t, seed, func(*Options) {}) }
+
+func newMonthsWith(t *testing.T, seed uint64, adjust func(*Options)) *months {
 	m := &months{random: harness.Rand(seed), model: fates{map[int64]int{}, map[int64]bool{}}}
 	m.skewed = newSkewed(t, func(o *Options) {
 		o.NumTokens, o.Storage.Compaction.Paused, o.Peers.FullRepairInterval = 1, true, 100*year
 		o.Storage.Handles, o.Storage.SegmentSize = vfs.NewHandles(1), 64<<10
+		adjust(o)
 	}, 3, 0, 0, 0)
 	return m
 }
@@ -130,16 +134,21 @@ func (m *months) maybe(steps ...func()) {
 func (m *months) insertAt(k int, at int64) { m.insertOn(k, at, m.some(2+m.random.IntN(2))...) }
 
 func (m *months) insertOn(k int, at int64, nodes ...*Node) {
+	ms := m.value(k, at)
+	for _, n := range nodes {
+		m.must(n.replica.Apply(ms))
+	}
+}
+
+// value returns a write, which the model then expects to find.
+func (m *months) value(k int, at int64) []request.Mutation {
 	m.note("write %d at %d", k, at)
 	var b request.Builder
 	b.Reset(m.table, keyOf(k), token.Murmur3{}.Token(keyOf(k)))
 	b.Row(nil)
 	b.Cell(row.Cell{Column: 2, Value: binary.BigEndian.AppendUint64(nil, uint64(at)), Timestamp: at, Local: row.NoLocal})
-	ms := []request.Mutation{b.Mutation()}
-	for _, n := range nodes {
-		m.must(n.replica.Apply(ms))
-	}
 	m.model.keyOf[at] = k
+	return []request.Mutation{b.Mutation()}
 }
 
 func (m *months) insert() {
@@ -167,6 +176,23 @@ func (m *months) backdateAlone() {
 	m.maybe(m.pass, m.flush)
 	m.loseOneOf(n, earlier)
 	m.round()
+}
+
+// writeAlone writes at ONE while two nodes are down, and then takes an earlier file of the third. Without a grace, no hint spreads the rows.
+func (m *months) writeAlone() {
+	m.setGrace(0)
+	nodes := m.some(3)
+	n, earlier := nodes[0], m.files(nodes[0])
+	m.without(nodes[1:], func() {
+		for k := range monthKeys / 2 {
+			m.must(n.Proxy.Write(m.t.Context(), m.value(k, m.timestamp()), cql.WriteSimple, cql.One))
+		}
+	})
+	m.maybe(m.pass, m.flush)
+	m.loseOneOf(n, earlier)
+	m.jump(time.Hour)
+	m.round()
+	m.maybe(m.changeGrace)
 }
 
 // deletion makes a deletion now, and returns a function that delivers it to a quorum.

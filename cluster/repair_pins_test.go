@@ -158,7 +158,7 @@ func TestLossKeepsMissedUpdate(t *testing.T) {
 }
 
 // TestLossAfterImport loses the last copy of a tombstone after two imports, of which a start makes the second. The imported rows, with the
-// keys 0 and 1, must stay. The deleted row must not return, unless the files of an import's snapshot are lost too.
+// keys 0 and 1, must stay. The deleted row must not return. If the first import's snapshot is lost too, the operator repeats that import.
 func TestLossAfterImport(t *testing.T) {
 	t.Parallel()
 	for _, cleared := range []bool{false, true} {
@@ -184,11 +184,15 @@ func TestLossAfterImport(t *testing.T) {
 			}
 			m.must(err, disk.Remove(tombstone+sstable.CompData))
 			n = m.resume(n, disk)
-			m.awaitUp()
+			if m.awaitUp(); cleared {
+				m.awaitDoubt(n, 2)
+				m.load(monthBackup{dir: "backup0"}, n)
+				m.scrub(n)
+			}
 			m.awaitWhole(n)
 			m.jump(day)
 			m.repair(admin.RepairOptions{}, "successfully")
-			if m.expect(0, 2, 1, m.nodes...); !cleared && m.values(n)[2] == 1 {
+			if m.expect(0, 2, 1, m.nodes...); m.values(n)[2] == 1 {
 				t.Error("the deleted row is back")
 			}
 			<-time.After(expireEvery + time.Second)

@@ -26,7 +26,11 @@ import (
 // RestoreLog replays archived commit log segments (see storage.Engine.Restore). The node must not serve clients before RestoreLog has
 // returned.
 func (ops *tableOps) RestoreLog(ctx context.Context, until int64, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
-	return ops.engine.Restore(ctx, until, segments)
+	stats, err := ops.engine.Restore(ctx, until, segments)
+	if stats.Mutations > 0 {
+		err = errors.Join(err, ops.refills.missed.restored(until))
+	}
+	return stats, err
 }
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.
@@ -123,6 +127,8 @@ func (ops *tableOps) noteImport(e *storage.Engine, t *schema.Table, b transfer.B
 	}
 	if i.At = ops.events.Mark(); purges {
 		err = e.Snapshots().TakeUnopened(i.Tag(), ops.snapshotOptions(0), b.Dir, b.SSTables)
+	} else if err == nil {
+		err = ops.events.Note(tableevents.ImportUnkept, i.At, t.ID)
 	}
 	return errors.Join(err, ops.events.Note(tableevents.Imported, i.At, t.ID))
 }

@@ -78,6 +78,9 @@ const (
 	// Paxos state.
 	PaxosRead Verb = 62
 
+	// Missed tells a replica which of its writes other replicas have missed (see package cluster/internal/missed).
+	Missed Verb = 63
+
 	// The package cluster/internal/coordinator uses these verbs for a remote data center.
 
 	// Relay asks the receiver to forward a write to some replicas. Without a body, it asks whether the receiver can do that.

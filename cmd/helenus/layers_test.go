@@ -78,7 +78,7 @@ var allowedImports = map[string]string{
 		"storage/row",
 	"cluster": "cluster/admin cluster/history cql/statements cluster/checkup cluster/foreign cluster/hint cluster/internal/autorepair cluster/internal/clock " +
 		"cluster/internal/coordinator cluster/internal/gossip cluster/internal/loop cluster/internal/mover " +
-		"cluster/internal/backdated cluster/internal/refill cluster/internal/replica cluster/internal/sampling cluster/internal/stuck " +
+		"cluster/internal/backdated cluster/internal/missed cluster/internal/refill cluster/internal/replica cluster/internal/sampling cluster/internal/stuck " +
 		"cluster/internal/tableevents cluster/internal/tracing cluster/internal/transaction cluster/messaging cluster/metadata " +
 		"cluster/metrics cluster/ring cluster/stream cluster/system cql cql/guardrail internal/latency cql/schema cql/token cql/types " +
 		"internal/workers planner/exec storage storage/archive storage/arrivals storage/cdc storage/compaction storage/disks " +
@@ -98,7 +98,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/sampling":  "cluster/admin cql/schema storage/request storage/sampler internal/redact",
 	"cluster/internal/tracing":   "cluster/internal/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/internal/tableevents": "cluster/internal/autorepair cluster/internal/clock cluster/internal/coordinator cluster/internal/replica cluster/ring " +
-		"cql/schema cql/token storage storage/answer storage/request storage/row",
+		"cluster/internal/missed cql/schema cql/token storage storage/answer storage/request storage/row",
 	"cluster/internal/autorepair": "cluster/ring cql/schema cql/token",
 	"cluster/internal/mover": "cluster/internal/coordinator cluster/internal/refill cluster/messaging cluster/metadata cluster/ring cluster/stream " +
 		"cql/schema cql/token storage storage/vfs",
@@ -108,7 +108,8 @@ var allowedImports = map[string]string{
 	"cluster/internal/transaction": "cluster/internal/coordinator cluster/internal/paxos cluster/internal/refill cluster/internal/stuck cluster/messaging " +
 		"cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
 	"cluster/internal/refill": "cluster/internal/coordinator cluster/ring cql/schema cql/token storage storage/answer storage/request storage/row " +
-		"storage/snapshot storage/sstable storage/vfs",
+		"cluster/internal/autorepair cluster/internal/missed storage/snapshot storage/sstable storage/vfs",
+	"cluster/internal/missed":    "cluster/ring cql/schema storage/request",
 	"cluster/internal/backdated": "cql/schema cql/token storage storage/request storage/row",
 	"cluster/internal/clock":     "cluster/messaging cql/schema storage/vfs",
 	"cluster/hint":               "cluster/messaging cql/schema storage/format storage/vfs",

@@ -6,6 +6,7 @@ const (
 	arrivals = "storage/arrivals/arrivals.go"
 	nodes    = "./cluster"
 	months   = "TestRepairedIsTrue"
+	pruning  = "cluster/internal/refill/prune.go"
 )
 
 // repairBugs break the rules that decide which data count as repaired.
@@ -26,8 +27,19 @@ var repairBugs = []bug{
 	{"repaired: restored writes count as deleted", "storage/apply.go", "return e.hooks.Load().arriving(ms) }", "return nil }", nodes, "TestLossKeepsBackdated"},
 	{"repaired: a backdated write is protected forever", "cluster/internal/backdated/backdated.go", "arrival >= micros", "arrival >= 0", nodes, "TestOldCopyWithBackdated"},
 	{"repaired: an import is protected forever", "cluster/internal/refill/imports.go", "f.At*1000 < since", "f.At < 0", nodes, "TestOldCopyWithBackdated"},
-	{"repaired: a move leaves backdated rows on one node", "cluster/internal/mover/data.go", "d.spreadBackdated(ctx, pieces)", "", nodes, "TestMoveSpreadsBackdated"},
+	{"repaired: a move leaves backdated rows on one node", "cluster/internal/mover/data.go", "d.spreadBackdated(ctx, pieces)", "nil", nodes, "TestMoveSpreadsBackdated"},
 	{"repaired: the snapshot of an import can be cleared", "cluster/tables_snapshots.go", "picked && shown.AwaitsRepair", "!picked", nodes, "TestLossAfterImport"},
+	{"repaired: a missed write counts as deleted", coordinator + "write.go", "w.c.misses.Write(w.body, w.absent)", "", nodes, months},
+	{"repaired: a silent replica counts as having the write", coordinator + "write.go", "err != nil {\n\t\tw.absent", "err != nil && !silent {\n\t\tw.absent", nodes, "TestLossKeepsMissedWrite"},
+	{"repaired: a restored log counts as spread", "cluster/tables_import.go", "stats.Mutations > 0", "stats.Mutations < 0", nodes, "TestLossKeepsMissedWrite"},
+	{"repaired: an import without a snapshot counts as spread", pruning, "fetched || t.lacksRepairAfter(p.keepUntil)", "fetched", nodes, "TestLossKeepsMissedWrite"},
+	{"repaired: one witness outvotes a quorum", pruning, "(at, t.silent, spread)", "(at, 1, spread)", nodes, "TestTwoLossesKeepQuorumWrite"},
+	{"repaired: a write that a witness had is protected", pruning, "(at, t.silent, spread)", "(at, 2, spread)", nodes, "TestMissedWriteStaysDeleted"},
+	{"repaired: a missed write is protected forever", pruning, "(at, t.silent, spread)", "(at, t.silent, 0)", nodes, "TestMissedWriteStaysDeleted"},
+	{"repaired: a move forgets the missed writes", "cluster/refill_events.go", ", theirs.Missed(t.ID)...", "", nodes, "TestMissedWriteMoves"},
+	{"repaired: missed writes are only in the commit log", "cluster/refill.go", "rf.background.Go(rf.missed.keepFlushed)", "", nodes, "TestMissedWriteOutlivesLog"},
+	{"repaired: a huge timestamp counts as old", "cluster/internal/backdated/backdated.go", " && at < row.Timeless", "", nodes, "TestLossKeepsTimeless"},
+	{"repaired: a node without its records guesses", pruning, "p.mustAsk && !p.settled", "false", nodes, "TestLostRecordOfBackdated"},
 	{"repaired: backdated partitions are not compared", "cluster/repair_changes.go", "since, c.backdatedIn(t, all)", "since, nil", nodes, months},
 	{"repaired: a baseline outlives the grace of a new tombstone", arrivals, "!b.mayPurge(cutoff)", "cutoff.Now > 0", "./storage", "TestArrivals"},
 	{"repaired: a baseline outlives the purge of a new tombstone", arrivals, "b.mayPurge(task.Cutoff) || ", "", "./storage", "TestArrivals"},

@@ -2,7 +2,8 @@
 //
 // A replica that has lost tombstones removes each row that is older than the last repair and is on no other replica (see package refill).
 // A client can write such a row at any time with USING TIMESTAMP, and so can a restore of the commit log. Only the time of its arrival
-// tells that row from a deleted one.
+// tells that row from a deleted one. The same holds for a timestamp that is too large to be a time (row.Timeless), so the package treats
+// it as below every limit.
 package backdated
 
 import (
@@ -10,6 +11,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -48,16 +50,17 @@ func entryOf(key []byte, clustering [][]byte, timestamp int64) [][]byte {
 	return [][]byte{sum[:16]}
 }
 
-// timestampsOf returns the distinct timestamps of a row's marker and values that are below a limit, in ascending order.
+// timestampsOf returns the distinct timestamps of a row's marker and values that are below a limit or are no times, in ascending order.
 func timestampsOf(r *row.Row, below int64) (out []int64) {
-	if at := r.Liveness.Timestamp; at != row.NoTimestamp && at < below {
+	if at := r.Liveness.Timestamp; at != row.NoTimestamp {
 		out = append(out, at)
 	}
 	for i := range r.Cells {
-		if c := &r.Cells[i]; !c.IsTombstone() && c.Timestamp < below {
+		if c := &r.Cells[i]; !c.IsTombstone() {
 			out = append(out, c.Timestamp)
 		}
 	}
+	out = slices.DeleteFunc(out, func(at int64) bool { return below <= at && at < row.Timeless })
 	slices.Sort(out)
 	return slices.Compact(out)
 }
@@ -92,10 +95,14 @@ func (l *Log) Add(m *request.Mutation, below int64) error {
 	return nil
 }
 
+// builders saves allocations, because every write of a client that counts in milliseconds or nanoseconds needs an entry.
+var builders = sync.Pool{New: func() any { return new(request.Builder) }}
+
 func (l *Log) write(key []byte, build func(*request.Builder)) error {
-	var b request.Builder
+	b := builders.Get().(*request.Builder)
+	defer builders.Put(b)
 	b.Reset(l.Table, key, l.Partitioner.Token(key))
-	build(&b)
+	build(b)
 	_, err := l.Engine.ApplyDecided([]request.Mutation{b.Borrow()})
 	return err
 }

@@ -90,6 +90,21 @@ func (noHints) Keep(*ring.Node, []byte, time.Time) bool { return false }
 
 func (noHints) Save(done func(ok bool)) { done(false) }
 
+// Misses learns of the writes that some replicas have not acknowledged. The mutations are encoded as for Hints. No method may block.
+type Misses interface {
+	// Write is called once a write has ended on all replicas.
+	Write(mutations []byte, absent []*ring.Node)
+	// Commit is called for each replica that misses the commit of a transaction, which a majority applies.
+	Commit(mutations []byte, absent *ring.Node)
+}
+
+// noMisses implements Misses for a node that reports nothing.
+type noMisses struct{}
+
+func (noMisses) Write([]byte, []*ring.Node) {}
+
+func (noMisses) Commit([]byte, *ring.Node) {}
+
 // Timeouts are how long the coordinator waits for replicas.
 type Timeouts = cql.Timeouts
 
@@ -141,7 +156,9 @@ type Options struct {
 	// VotesSync is true if the local replica syncs its Paxos votes, so that a vote always waits for the disk.
 	VotesSync bool
 	// Hints stores the writes that other nodes have missed. It is nil if this node stores no hints.
-	Hints    Hints
+	Hints Hints
+	// Misses may be nil.
+	Misses   Misses
 	Batchlog BatchlogStrategy
 	Timeouts Timeouts
 }
@@ -178,6 +195,7 @@ type state struct {
 	fence              func() uint64
 	lacks              func(*request.Read) bool
 	hints              Hints
+	misses             Misses
 	speeds             speeds
 	held               func(*schema.Table) request.Held
 	peerLacksPaxosRead func() bool
@@ -237,6 +255,7 @@ func New(o Options) *Coordinator {
 		c.rounds.Store(uint32(o.Random(1 << 32)))
 		c.relays.tickets.Store(uint64(o.Random(1 << 62)))
 	}
+	c.misses = cmp.Or[Misses](o.Misses, noMisses{})
 	c.contended, c.batchlog, c.maxMessage = o.Contended, o.Batchlog, cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage)
 	c.health, c.votesSync, c.slowed = cmp.Or[Health](o.Health, noSuspects{}), o.VotesSync, o.Slowed
 	c.SetTimeouts(o.Timeouts)
@@ -266,6 +285,9 @@ func (c *Coordinator) Network() Network { return c.net }
 
 // Hints returns the store of hints for the nodes that have missed writes.
 func (c *Coordinator) Hints() Hints { return c.hints }
+
+// Misses returns the receiver of the writes that replicas have missed.
+func (c *Coordinator) Misses() Misses { return c.misses }
 
 // Repairs returns how many reads have found that replicas do not agree.
 func (c *Coordinator) Repairs() int64 { return c.repairs.Load() }

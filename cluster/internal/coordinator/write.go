@@ -194,6 +194,8 @@ type writing struct {
 	acks *Acks
 	// left is the number of replicas whose results are missing. It includes an extra 1 until all replicas have been asked.
 	left int
+	// absent lists the replicas that have not acknowledged the write, and never will.
+	absent []*ring.Node
 	// held is the postponed local write. It is nil if the local write was not postponed, or has ended.
 	held *heldWrite
 	// hinted is set once the write is stored in a way that meets the level ANY, usually as a hint.
@@ -220,6 +222,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 			live = append(live, n)
 		default:
 			w.hinted = c.hints.Keep(n, w.body, made) || w.hinted
+			w.absent = append(w.absent, n)
 		}
 	}
 	w.acks, w.left = newWriteAcks(p, cl, c.self.DC, live, ms[0].Token), len(live)+1
@@ -287,7 +290,12 @@ func (w *writing) end(n *ring.Node, err error) {
 	hinted := (silent || w.hintsRefusal(n, err)) && w.c.hints.Keep(n, w.body, w.made) && w.kind != cql.WriteBatch
 	kept := n == nil && w.decided && w.acks.Consistency == cql.Any
 	w.mu.Lock()
-	w.left--
+	if err != nil {
+		w.absent = append(w.absent, n)
+	}
+	if w.left--; w.left == 0 && len(w.absent) > 0 {
+		w.c.misses.Write(w.body, w.absent)
+	}
 	w.hinted = w.hinted || hinted || kept
 	status := w.acks.Status()
 	switch {

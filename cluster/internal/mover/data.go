@@ -37,6 +37,8 @@ type Learner interface {
 	Learn(ctx context.Context, from *ring.Node, keyspace string, ranges token.Ranges) error
 	// HasBackdated reports whether a source of Learn has got rows with old timestamps since the last repair of a range.
 	HasBackdated(from *ring.Node, t *schema.Table, r token.Range) bool
+	// NoteUntraced records that this node may be the only one with such rows of a table.
+	NoteUntraced(t *schema.Table) error
 }
 
 // Data copies and removes the data of one node. All exported fields but Learner and Gaps must be set.
@@ -156,8 +158,7 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err := d.Coordinator.Sweep(ctx, rest); err != nil {
 		return err
 	}
-	d.spreadBackdated(ctx, pieces)
-	if err := errors.Join(d.noteGaps(pieces), d.Engine.Sync()); err != nil {
+	if err := errors.Join(d.spreadBackdated(ctx, pieces), d.noteGaps(pieces), d.Engine.Sync()); err != nil {
 		return err
 	}
 	d.Log.Info("This node has its share of the data", slog.String("operation", string(m.Kind)))
@@ -165,18 +166,25 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 }
 
 // spreadBackdated gives the staying replicas the rows with old timestamps that only a leaving replica had. Only that replica knows when the
-// rows have arrived. So after a loss of tombstones, this node would take them for deleted rows if no other replica had them. A failure does
-// not stop the move, which must not depend on the staying replicas.
-func (d *Data) spreadBackdated(ctx context.Context, pieces []*piece) {
+// rows have arrived. So after a loss of tombstones, this node could not tell them from deleted rows if no other replica had them. The move
+// must not depend on the staying replicas, so a failure is only recorded.
+func (d *Data) spreadBackdated(ctx context.Context, pieces []*piece) (err error) {
 	sweep := &coordinator.Sweep{Window: d.Window}
 	for _, p := range pieces {
 		if p.backdated && len(p.staying) > 0 {
 			sweep.Parts = append(sweep.Parts, coordinator.Part{Table: p.table, Range: p.ranges, Among: d.Coordinator.PullFrom(p.staying)})
 		}
 	}
-	if err := d.Coordinator.Sweep(ctx, sweep); err != nil && ctx.Err() == nil {
-		d.Log.Warn("Some imported or backdated rows may be only on this node: run nodetool repair after the move", slog.Any("reason", err))
+	failed := d.Coordinator.Sweep(ctx, sweep)
+	if failed != nil && ctx.Err() == nil {
+		d.Log.Warn("Some imported or backdated rows may be only on this node: run nodetool repair after the move", slog.Any("reason", failed))
 	}
+	for _, p := range pieces {
+		if p.backdated && (failed != nil || len(p.staying) == 0) {
+			err = errors.Join(err, d.Learner().NoteUntraced(p.table))
+		}
+	}
+	return err
 }
 
 // noteGaps records the ranges that were copied while a needed replica was down. This node does not serve those ranges until that replica

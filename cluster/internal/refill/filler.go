@@ -16,25 +16,19 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/storage"
-	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Others fetches from other nodes the two things that a Filler needs besides rows: their Paxos state, and how far they have purged
-// tombstones.
+// Others fetches from other nodes what a Filler needs besides rows.
 type Others interface {
 	// Inherit copies the Paxos state that another node has for a range of a keyspace.
 	Inherit(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error
-	// Purged asks another replica up to which time it may have purged the tombstones of a table. "imported" is the time of the last import
-	// whose rows this node cannot recognize. Repairs before that time must not count.
-	Purged(ctx context.Context, of *ring.Node, t *schema.Table, imported int64) (Purged, error)
+	// Purged asks another replica up to which time it may have purged the tombstones of a table.
+	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (Purged, error)
+	// Arrivals asks another replica which rows of a table it may be alone with.
+	Arrivals(ctx context.Context, of *ring.Node, t *schema.Table) (Arrivals, error)
 }
-
-// Purged describes which tombstones one replica may have purged. For each token it returns a cutoff time in Unix seconds. The replica has
-// received all writes from before the cutoff, and may have purged the tombstones among them. A nil function means that no cutoff is known
-// for the replica.
-type Purged func(token.Token) int64
 
 // Options connect a Filler to its node. All but Refilled must be set.
 type Options struct {
@@ -49,17 +43,17 @@ type Options struct {
 	// Rejoin updates the node's schema, its ring and its record of truncations. It is called after the node was started from an older copy
 	// of its data folder.
 	Rejoin func(context.Context) error
-	// NeedsConsent is called for each table after the node was started from an older copy of its data folder. If it returns true, the node
-	// refuses reads of the table in ranges that have no other replica. That lasts until an operator accepts the old state of those rows.
+	// NeedsConsent reports whether the node must ask an operator before it serves rows of a table that may have been deleted. Such rows are
+	// in an older copy of the data folder if they have no other replica, and in a range whose record of late arrivals is lost.
 	NeedsConsent func(*schema.Table) bool
 	// Others is called once each time the Filler tries to fetch all lost rows. The returned value may cache the other nodes' answers for
 	// that attempt.
 	Others func() Others
 	// ByTime is set if tombstone_gc is timeout, so that tombstones are purged without a repair.
 	ByTime bool
-	// LastImport returns the time of the last import into a table on this node, in milliseconds, or 0.
-	LastImport func(*schema.Table) int64
-	// Backdated returns the timestamps of a row that are below a time, although they were written since (see backdated.Log.Since).
+	// Arrivals returns which rows of a table this node may be alone with.
+	Arrivals func(*schema.Table) Arrivals
+	// Backdated returns the timestamps of a row that do not show that they were written since a time (see backdated.Log.Since).
 	Backdated func(ctx context.Context, micros int64, table schema.UUID, key []byte, r *row.Row) ([]int64, error)
 	// Pruning is called before the Filler removes deleted rows from a table. Such rows survive here because this node has lost their
 	// tombstones, and the other replicas have already purged those tombstones.
@@ -77,13 +71,16 @@ const saveEvery = 10 * time.Second
 type Filler struct {
 	opts Options
 
-	mu    sync.Mutex // guards the rest
-	waits []string
-	idle  chan struct{} // closed at the end of the next pass
+	mu     sync.Mutex // guards the rest
+	waits  []string
+	idle   chan struct{} // closed at the end of the next pass
+	doubts map[int]doubt // by the id of the gap
 }
 
 // NewFiller returns a Filler. Call Run.
-func NewFiller(o Options) *Filler { return &Filler{opts: o, idle: make(chan struct{})} }
+func NewFiller(o Options) *Filler {
+	return &Filler{opts: o, idle: make(chan struct{}), doubts: map[int]doubt{}}
+}
 
 // Run fetches rows from other replicas whenever this node is found to have lost some, until ctx ends.
 func (f *Filler) Run(ctx context.Context) {
@@ -177,11 +174,19 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 			// removed.
 			continue
 		}
-		w := &filling{Options: &f.opts, others: others, gap: x, table: tables[x.Table], saved: time.Now()}
+		t, d := tables[x.Table], f.doubtOf(x)
+		if t != nil && time.Now().Before(d.until) {
+			waits = append(waits, doubtAdvice(t))
+			continue
+		}
+		w := &filling{Options: &f.opts, others: others, gap: x, table: t, settled: d.settled, purged: map[schema.UUID]Purged{}, saved: time.Now()}
 		if err := w.run(ctx); err != nil && ctx.Err() == nil {
 			w.waits = append(w.waits, fmt.Sprintf("This node has lost rows, and tries again to fetch them: %v.", err))
 		}
 		w.imports.close()
+		if f.noteDoubt(x, w.doubted); w.doubted {
+			waits = append(waits, doubtAdvice(t))
+		}
 		waits = append(waits, w.waits...)
 	}
 	return waits
@@ -227,6 +232,8 @@ type filling struct {
 	lacking []*ring.Node
 	purged  map[schema.UUID]Purged // by node
 	imports *imports               // nil until it is needed
+	// doubted is set if a range stays closed because of errDoubt, and settled if an operator has answered such a doubt.
+	doubted, settled bool
 	// removals counts the batches of deleted rows that were removed here because no replica has their tombstones any more.
 	removals int
 	done     []token.Range
@@ -247,7 +254,7 @@ func (w *filling) run(ctx context.Context) error {
 	}
 	w.done = w.gap.Ranges.Without(w.own(p))
 	// In these ranges, stale rows can be removed only after a wait. The ranges are finished together, so that one wait serves them all.
-	var unfinished []doubtful
+	var unfinished []halfPruned
 	err := w.each(p, func(r token.Range, sources []*ring.Node) error {
 		if len(sources) == 0 && w.gap.Held {
 			w.waits = append(w.waits, w.heldAdvice())
@@ -255,12 +262,15 @@ func (w *filling) run(ctx context.Context) error {
 		}
 		finish, err := w.fetch(ctx, r, sources)
 		switch {
+		case errors.Is(err, errDoubt):
+			w.doubted = true
+			return nil
 		case err != nil:
 			return err
 		case finish == nil:
 			return w.filled(r)
 		}
-		unfinished = append(unfinished, doubtful{r, sources, finish})
+		unfinished = append(unfinished, halfPruned{r, sources, finish})
 		return nil
 	})
 	if err == nil {
@@ -285,7 +295,7 @@ func (w *filling) heldAdvice() string {
 
 // This type describes a range with rows that only this node has. The timestamps of those rows do not show whether they are new writes or
 // deleted leftovers. The function "finish" comes from Coordinator.Prune, and completes the removal of the leftovers.
-type doubtful struct {
+type halfPruned struct {
 	token.Range
 	sources []*ring.Node
 	finish  func() error
@@ -294,11 +304,13 @@ type doubtful struct {
 // finishPruning completes the removal of stale rows in some ranges. The removal writes tombstones with high timestamps, which would hide
 // later writes on this node. So finishPruning runs a compaction that purges those tombstones. It then fetches the ranges again, to recover
 // any writes that the tombstones have hidden meanwhile.
-func (w *filling) finishPruning(ctx context.Context, list []doubtful) error {
-	var pruned []token.Range
+func (w *filling) finishPruning(ctx context.Context, list []halfPruned) error {
+	var pruned, closed []token.Range
 	for _, d := range list {
 		before := w.removals
-		if err := d.finish(); err != nil {
+		if err := d.finish(); errors.Is(err, errDoubt) {
+			w.doubted, closed = true, append(closed, d.Range)
+		} else if err != nil {
 			return err
 		}
 		if w.removals > before {
@@ -318,6 +330,9 @@ func (w *filling) finishPruning(ctx context.Context, list []doubtful) error {
 			if err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(d.Range), d.sources, w.lacking); err != nil {
 				return err
 			}
+		}
+		if slices.Contains(closed, d.Range) {
+			continue
 		}
 		if err := w.filled(d.Range); err != nil {
 			return err
@@ -420,82 +435,4 @@ func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node
 		w.lacking = append(w.lacking, e.Node)
 	}
 	return nil, nil
-}
-
-// prune removes deleted rows that survive on this node because it has lost their tombstones. Fetching cannot delete such rows if the other
-// replicas have already purged the tombstones.
-func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
-	if w.imports == nil {
-		if w.imports, err = openImports(ctx, w.Engine.Snapshots(), w.table, w.LastImport(w.table)); err != nil {
-			return nil, err
-		}
-	}
-	since := w.gap.Since
-	if len(w.lacking) > 0 {
-		// Check rows of any age, because some sources have lost rows too, and may have sent stale rows.
-		since = 0
-	}
-	var witnesses []*ring.Node
-	for _, n := range sources {
-		if ring.Has(w.lacking, n.ID) {
-			continue
-		}
-		if _, known := w.purged[n.ID]; !known {
-			at, err := w.others.Purged(ctx, n, w.table, w.imports.unknown)
-			if err != nil {
-				return nil, err
-			}
-			if w.purged == nil {
-				w.purged = map[schema.UUID]Purged{}
-			}
-			w.purged[n.ID] = at
-		}
-		witnesses = append(witnesses, n)
-	}
-	if !slices.ContainsFunc(witnesses, func(n *ring.Node) bool { return w.purged[n.ID] != nil }) {
-		return nil, nil
-	}
-	// Some timestamps do not show whether a row is old or new. Such a row may be removed only if no other replica has lost rows. A new row
-	// that a quorum has acknowledged is then certain to be on another replica too, so that row is not removed.
-	timeless := len(witnesses) == len(w.Placement(w.table).Replicas(r.End))-1
-	before := func(at token.Token) (micros int64) {
-		for _, n := range witnesses {
-			if purged := w.purged[n.ID]; purged != nil && purged(at) > since {
-				micros = max(micros, purged(at)*1e6)
-			}
-		}
-		return micros
-	}
-	spared := answer.Spared{From: before, Late: func(p *answer.Partition, x *row.Row, static bool) ([]int64, error) {
-		return w.arrivedSince(ctx, before(p.Token), p.Key, *x, static)
-	}}
-	spared.Updates = w.ByTime || w.table.Options.GCGraceSeconds == 0 || w.table.Counter // a counter's cell is a sum of many updates
-	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Spared: spared, Timeless: timeless, Begin: func() error {
-		if w.LastImport(w.table) != w.imports.last {
-			return errNewImport
-		}
-		if w.removals == 0 {
-			if err := w.Pruning(ctx, w.table); err != nil {
-				return err
-			}
-		}
-		w.removals++
-		return nil
-	}})
-}
-
-// arrivedSince returns, in ascending order, the timestamps that imports and backdated writes have brought into a row since a time.
-func (w *filling) arrivedSince(ctx context.Context, micros int64, key []byte, r row.Row, static bool) ([]int64, error) {
-	if static {
-		r.Clustering = nil
-	}
-	written, err := w.Backdated(ctx, micros, w.table.ID, key, &r)
-	if err != nil {
-		return nil, err
-	}
-	if w.table.Options.GCGraceSeconds == 0 { // the time is then only seconds ago, and no repair has spread the imports before it
-		micros = 0
-	}
-	imported, err := w.imports.timestamps(micros, key, r.Clustering, static)
-	return slices.Sorted(slices.Values(append(written, imported...))), err
 }

@@ -94,7 +94,7 @@ func newSite(t *testing.T, replicas int) *site {
 				Alive:       s.Alive, Lost: func(n *ring.Node) bool { return s.members[n.ID[0]].lost.Load() },
 				Others: func() refill.Others { return s }, Pruning: func(context.Context, *schema.Table) error { return nil },
 				Backdated:    func(context.Context, int64, schema.UUID, []byte, *row.Row) ([]int64, error) { return nil, nil },
-				NeedsConsent: func(t *schema.Table) bool { return t == s.table }, LastImport: func(*schema.Table) int64 { return 0 },
+				NeedsConsent: func(t *schema.Table) bool { return t == s.table }, Arrivals: func(*schema.Table) refill.Arrivals { return refill.Arrivals{} },
 			}
 		}
 	}
@@ -123,8 +123,12 @@ func (s *site) Call(to netip.AddrPort, m messaging.Message, done func([]byte, er
 
 func (s *site) Inherit(context.Context, *ring.Node, string, token.Range) error { return nil }
 
-func (s *site) Purged(context.Context, *ring.Node, *schema.Table, int64) (refill.Purged, error) {
-	return func(token.Token) int64 { return s.purged }, nil
+func (s *site) Purged(context.Context, *ring.Node, *schema.Table) (refill.Purged, error) {
+	return func(token.Token) (int64, int64) { return s.purged, s.purged * 1000 }, nil
+}
+
+func (s *site) Arrivals(context.Context, *ring.Node, *schema.Table) (refill.Arrivals, error) {
+	return refill.Arrivals{}, nil
 }
 
 // put writes a partition on some replicas, at a time in Unix seconds.

@@ -98,15 +98,6 @@ func (m *imports) close() {
 // timestamps returns the timestamps that imports have brought into a row since a time in microseconds. An older copy of the node's folder
 // still has the snapshots of earlier imports, whose rows may have been spread and deleted since.
 func (m *imports) timestamps(since int64, key []byte, clustering [][]byte, static bool) (out []int64, err error) {
-	add := func(r *row.Row) {
-		if r == nil {
-			return
-		}
-		out = append(out, r.Liveness.Timestamp)
-		for i := range r.Cells {
-			out = append(out, r.Cells[i].Timestamp)
-		}
-	}
 	wanted := []row.Slice{}
 	if at := (row.Bound{Values: clustering, Inclusive: true}); !static {
 		wanted = append(wanted, row.Slice{Start: at, End: at})
@@ -121,10 +112,10 @@ func (m *imports) timestamps(since int64, key []byte, clustering [][]byte, stati
 			return nil, err
 		case p == nil:
 		case static:
-			add(p.Static)
+			out = appendTimestamps(out, p.Static)
 		default:
 			for u := p.Rows.Next(); u != nil; u = p.Rows.Next() {
-				add(u.Row)
+				out = appendTimestamps(out, u.Row)
 			}
 			if err := p.Rows.Err(); err != nil {
 				return nil, err

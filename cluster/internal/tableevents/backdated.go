@@ -1,6 +1,7 @@
 package tableevents
 
 import (
+	"errors"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
@@ -38,16 +39,27 @@ func (g *Log) SpreadBefore(t *schema.Table, ranges token.Ranges) int64 {
 	return g.repairedBefore(t, g.RepairedAt(t.ID, ranges), 0) * 1e6
 }
 
+// UntracedUntil returns the time of the kind Untraced for a table.
+func (f Records) UntracedUntil(table schema.UUID) int64 {
+	return max(f.Millis(Untraced, table), f.Millis(Untraced, schema.UUID{}))
+}
+
+// NoteBackdatedLost records that the entries of package backdated may be incomplete.
+func (g *Log) NoteBackdatedLost() (err error) {
+	f := g.Records()
+	for id := range f[Backdated].Keys() {
+		err = errors.Join(err, g.Note(Untraced, f.Millis(Backdated, id), id))
+	}
+	return err
+}
+
 // HasBackdatedOn reports whether another node has imported rows or taken backdated writes since the last repair of a range.
-func (g *Log) HasBackdatedOn(theirs Records, table schema.UUID, r token.Range) bool {
-	last := max(theirs.Millis(Imported, table), theirs.Millis(Backdated, table))
+func (g *Log) HasBackdatedOn(theirs Records, t *schema.Table, r token.Range) bool {
+	table := t.ID
+	last := max(theirs.Millis(Imported, table), theirs.Millis(Backdated, table), theirs.UntracedUntil(table))
 	if last == 0 {
 		return false
 	}
-	var repairs autorepair.Ledger
-	for _, x := range theirs.repairs(table) {
-		repairs.Record(table, x)
-	}
-	oldest, newest := repairs.Times(table, token.Union(g.Partitioner, r))
-	return (g.ByTime || !newest.IsZero()) && last >= oldest.UnixMilli()
+	oldest, newest := theirs.ledger(table).Times(table, token.Union(g.Partitioner, r))
+	return (g.ByTime || t.Options.GCGraceSeconds == 0 || !newest.IsZero()) && last >= oldest.UnixMilli()
 }

@@ -14,11 +14,14 @@ const (
 	dropsKept = 1000
 )
 
+// aboutRows lists the kinds of records that describe the rows of a table, and so end with those rows.
+var aboutRows = []Kind{pinned, missedWrites, RepairOpened, Backdated, Untraced, Imported, ImportUnkept, ImportSorted, ImportRepaired}
+
 // Forget removes the records of a dropped table that a later table with the same id does not need. It ignores errors, because a full disk
 // must not stop a DROP, and a record that stays does no harm.
 func (g *Log) Forget(table schema.UUID) {
 	g.elsewhere.Delete(table)
-	_ = g.remove(table, pinned, RepairOpened, Backdated, Imported, ImportSorted, ImportRepaired)
+	_ = g.remove(table, aboutRows...)
 	if !g.Records()[Dropped].Has(table) { // a node without peers records no drops
 		_ = g.remove(table, Truncated, TruncationBegun, TruncationCompleted)
 	}
@@ -49,7 +52,7 @@ func (g *Log) forgetOldDrops() {
 	g.forgetDue.Store(g.Clock.Count() + (dropKept / 10).Microseconds())
 	f := g.Records()
 	outdated := g.outdated(f)
-	for _, kind := range []Kind{pinned, RepairOpened, Backdated, Imported, ImportSorted, ImportRepaired, Truncated, TruncationCompleted, TruncationBegun, Dropped} {
+	for _, kind := range slices.Concat(aboutRows, []Kind{Truncated, TruncationCompleted, TruncationBegun, Dropped}) {
 		for id := range f[kind].Keys() {
 			if outdated(kind, id) {
 				_ = g.remove(id, kind)

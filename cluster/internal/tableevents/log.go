@@ -41,6 +41,8 @@ type Log struct {
 	// mu is held while a change is made in memory (Log.known or Log.repairs) and written to system.local. So the changes reach both places
 	// in the same order.
 	mu longlock.Disk
+	// addingMissed is held while the missed writes of a table are read, extended and stored.
+	addingMissed longlock.Disk
 	// This pointer holds all records except the repairs.
 	known atomic.Pointer[Records]
 	// This ledger holds the time at which each range was repaired. It differs from the repair scheduler's ledger in two ways. Its entries

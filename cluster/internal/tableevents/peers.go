@@ -115,21 +115,17 @@ func (g *Log) Inherit(theirs Records, table schema.UUID, ranges token.Ranges) er
 // inFlight is how long a write may be on one replica and not yet on the others.
 const inFlight = 2 * time.Second
 
-// PurgedOn uses another node's records to find out which of a table's tombstones that node may have purged. The returned function gives
-// the cutoff time for each token. PurgedOn implements refill.Others.Purged.
-//
-// Repairs from before the time "imported" are ignored. Imported rows may have old timestamps although no other replica has ever had them, so
-// they must not be mistaken for deleted rows.
-func (g *Log) PurgedOn(theirs Records, t *schema.Table, imported int64) func(token.Token) int64 {
-	var repairs autorepair.Ledger
-	brought := time.UnixMilli(imported)
-	for _, x := range theirs.repairs(t.ID) {
-		if x.At.After(brought) {
-			repairs.Record(t.ID, x)
-		}
-	}
-	if len(repairs.Repairs(t.ID)) == 0 && g.repairedBefore(t, time.Time{}, inFlight) <= max(brought.Unix(), 0) {
+// PurgedOn uses another node's records to find out which of a table's tombstones that node may have purged. The result is a refill.Purged.
+func (g *Log) PurgedOn(theirs Records, t *schema.Table) func(token.Token) (before, repaired int64) {
+	repairs, bare := theirs.ledger(t.ID), theirs.Millis(JoinedBare, schema.UUID{})
+	if len(repairs.Repairs(t.ID)) == 0 && g.repairedBefore(t, time.Time{}, inFlight) == 0 {
 		return nil
 	}
-	return func(at token.Token) int64 { return g.repairedBefore(t, repairs.At(t.ID, at), inFlight) }
+	return func(at token.Token) (int64, int64) {
+		last := repairs.At(t.ID, at)
+		if bare > max(last.UnixMilli(), 0) { // a node that has joined without data lacks rows that nobody has deleted
+			return 0, 0
+		}
+		return g.repairedBefore(t, last, inFlight), last.UnixMilli()
+	}
 }

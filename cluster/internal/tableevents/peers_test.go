@@ -74,14 +74,18 @@ func TestLearnFromFastClock(t *testing.T) {
 	}
 }
 
-// TestPurgedOn checks that a repair says nothing about rows that were imported after it.
+// TestPurgedOn checks that a node's lack of a row proves a deletion only in the ranges that it has repaired since it joined.
 func TestPurgedOn(t *testing.T) {
 	g, repairedAt := member(t), today.Add(-day)
 	theirs := withRepair(t, repairedAt)
-	if purged := g.PurgedOn(theirs, table, 0); purged == nil || purged(inside) != repairedAt.Add(-slack).Unix() || purged(outside) != 0 {
-		t.Error("the other node may have purged in the range that it repaired, and only there")
+	if before, repaired := g.PurgedOn(theirs, table)(inside); before != repairedAt.Add(-slack).Unix() || repaired != repairedAt.UnixMilli() {
+		t.Errorf("the repaired range has the cutoff %d and the repair %d", before, repaired)
 	}
-	if g.PurgedOn(theirs, table, g.Mark()) != nil {
-		t.Error("imported rows would be taken for deleted ones")
+	if before, _ := g.PurgedOn(theirs, table)(outside); before != 0 {
+		t.Errorf("a range without a repair has the cutoff %d", before)
+	}
+	g.ByTime, theirs[JoinedBare] = true, theirs[JoinedBare].With(schema.UUID{}, string(timeValue(1)))
+	if before, _ := g.PurgedOn(theirs, table)(outside); before != 0 {
+		t.Errorf("a node that has joined without data has the cutoff %d", before)
 	}
 }
