@@ -105,16 +105,26 @@ func (c *conn) Write(b []byte) (sent int, err error) {
 	return sent, err
 }
 
-const monitorNap = 10 * time.Millisecond
+// A busy process sets a timer for monitorNap, which wakes the monitor without further system calls. That timer would wake an idle process
+// once more for each message, so only one in callsPerTimer calls sets it.
+const (
+	monitorNap    = 10 * time.Millisecond
+	callsPerTimer = 128
+)
 
-var napBounded atomic.Bool
+var (
+	napBounded   atomic.Bool
+	monitorCalls atomic.Uint32
+)
 
 // keepMonitor wakes the Go runtime's monitor thread from time to time. That thread is needed to preempt long requests. In an idle process
 // it sleeps until the next timer, or until an ordinary system call wakes it. The raw system calls of this package do not wake it.
 func keepMonitor() {
-	if napBounded.Load() || napBounded.Swap(true) {
+	if napBounded.Load() {
 		return
 	}
-	time.AfterFunc(monitorNap, func() { napBounded.Store(false) })
+	if monitorCalls.Add(1)%callsPerTimer == 0 && !napBounded.Swap(true) {
+		time.AfterFunc(monitorNap, func() { napBounded.Store(false) })
+	}
 	_, _, _ = syscall.Syscall(syscall.SYS_GETPID, 0, 0, 0)
 }

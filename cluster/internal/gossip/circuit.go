@@ -188,9 +188,10 @@ func (s *circuits) tick(now time.Time, traffic func(netip.AddrPort) (heard time.
 // nextTick returns how long to wait for the next tick. While all peers are up and have been heard lately, no echo can become due for a while.
 // A peer that falls silent gets its echo no later than with a tick in each interval.
 func (s *circuits) nextTick(now time.Time) time.Duration {
-	// An idle peer is heard at each full second. The tick comes just after those messages, so that it need not ask for an echo.
+	// An idle peer is heard at each full second. The tick comes just after those messages, so that it need not ask for an echo. The tick at
+	// the half second has no such lag, because the process is awake then anyway.
 	const lag = 10 * time.Millisecond
-	wait := pulse.Until(now.Add(-lag), pulse.Rest)
+	wait := min(pulse.Until(now.Add(-lag), time.Second), pulse.Until(now.Add(-pulse.Rest), time.Second))
 	for _, c := range s.all {
 		if !c.up || !c.since.IsZero() {
 			return interval
