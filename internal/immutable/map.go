@@ -8,6 +8,7 @@ import (
 	"hash/maphash"
 	"iter"
 	"slices"
+	"sort"
 )
 
 // Map is an immutable hash map. The zero Map is empty. As with Go's maps, the order of its keys is not defined.
@@ -39,6 +40,33 @@ const (
 
 // seed is the same for all maps, so that Diff can compare any two.
 var seed = maphash.MakeSeed()
+
+// Of returns a Map with the content of a Go map. It allocates far less than a call of With for each key.
+func Of[K, V comparable](content map[K]V) Map[K, V] {
+	entries := make([]entry[K, V], 0, len(content))
+	for key, value := range content {
+		entries = append(entries, entry[K, V]{maphash.Comparable(seed, key), key, value})
+	}
+	return Map[K, V]{build(entries, 0), len(entries)}
+}
+
+// build returns a node with some entries, which it reorders.
+func build[K, V comparable](entries []entry[K, V], shift int) *node[K, V] {
+	switch {
+	case len(entries) == 0:
+		return nil
+	case len(entries) <= maxLeaf || shift >= 64:
+		return &node[K, V]{entries: slices.Clone(entries)}
+	}
+	child := func(e entry[K, V]) int { return int(e.hash >> shift % fan) }
+	slices.SortFunc(entries, func(a, b entry[K, V]) int { return child(a) - child(b) })
+	var children [fan]*node[K, V]
+	for i := range children {
+		end := sort.Search(len(entries), func(j int) bool { return child(entries[j]) > i })
+		children[i], entries = build(entries[:end], shift+levelBits), entries[end:]
+	}
+	return &node[K, V]{children: &children}
+}
 
 // Len returns the number of keys.
 func (m Map[K, V]) Len() int { return m.len }

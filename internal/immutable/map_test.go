@@ -25,6 +25,9 @@ func TestAgainstGoMap(t *testing.T) {
 		if i%997 != 0 {
 			continue
 		}
+		if i%3 == 0 {
+			now.m = Of(now.want)
+		}
 		kept = append(kept, version{now.m, maps.Clone(now.want)})
 		for _, old := range kept {
 			got := maps.Collect(old.m.All())

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"encoding/json"
+	"maps"
 
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -163,11 +164,13 @@ func (f Records) ledger(table schema.UUID) *autorepair.Ledger {
 }
 
 func (f Records) add(kind Kind, r *row.Row, column schema.ColumnID, now int64) {
+	values := maps.Collect(f[kind].All())
 	for _, c := range r.CellsOf(column) {
 		if len(c.Path) == len(schema.UUID{}) && c.IsLive(now) {
-			f[kind] = f[kind].With(schema.UUID(c.Path), string(c.Value))
+			values[schema.UUID(c.Path)] = string(c.Value)
 		}
 	}
+	f[kind] = immutable.Of(values)
 }
 
 // timeValue encodes a time as a value of system.local.truncated_at. The value begins with a commit log position, which is left zero
