@@ -48,6 +48,10 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if err := n.install(engine, local, last); err != nil {
 		return err
 	}
+	// A full disk must not stop the start. The records then hold in memory.
+	if err := n.Refills.missed.takeOver(last != nil && !n.clock.Previous().Watched); err != nil {
+		n.opts.Log.Warn("Cannot record which writes of the last run may be only on this node", slog.Any("reason", err))
+	}
 	return n.startWork(engine, &stats)
 }
 
@@ -82,10 +86,8 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 		Exists: func(id schema.UUID) bool { return n.Schema().ByID.Has(id) },
 	}
 	n.Refills.backdated = &backdated.Log{Engine: engine, Table: snapshot.Table("system", backdated.TableName), Partitioner: n.opts.Partitioner, Now: n.clock.Trusted}
-	hooks := n.Tables.engineHooks(engine)
-	hooks.Arriving = n.Refills.arriving
-	hooks.Pin, hooks.Delayed, n.Repairs.pins.Save = n.Repairs.pin, n.Repairs.delayed, n.events.SavePins
-	engine.SetHooks(hooks)
+	n.Repairs.pins.Save = n.events.SavePins
+	engine.SetHooks(n.engineHooks(engine))
 	if stats, err = n.replay(engine, last); err == nil {
 		err = n.disks.rememberStandIns()
 	}
@@ -109,6 +111,12 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 	return engine, stats, nil
 }
 
+func (n *Node) engineHooks(engine *storage.Engine) storage.Hooks {
+	hooks := n.Tables.engineHooks(engine)
+	hooks.Arriving, hooks.Pin, hooks.Delayed = n.Refills.arriving, n.Repairs.pin, n.Repairs.delayed
+	return hooks
+}
+
 // connect creates the node's replica on top of the given engine, and creates the node's coordinator.
 func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 	token := n.opts.Partitioner.Token
@@ -118,6 +126,7 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.Truncator.sendViewUpdates, FailWrites: n.opts.FailWrites,
 		TruncatedOn: n.Truncator.emptiedOn, CountOn: n.countOn, PeerRoundsOutlastTruncate: n.clock.PeerLacksClockReports, Remade: n.Truncator.remade, Alive: n.alive,
 		Transactions: n.transactions.voterOptions(), HasTransactions: n.hasTransactions, Stuck: stuck.New(time.Now, n.opts.Log),
+		Lone: n.Refills.missed.lone, Hinted: n.Refills.missed.hinted,
 	}
 	if n.opts.Peers == nil {
 		options.Send = nil // a node without peers keeps all view rows, even if an imported keyspace has no replica yet
@@ -138,7 +147,7 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 		Self: n.self, Replica: local, Net: n.net, Clock: timers{}, Count: n.clock.Count, Trusted: n.clock.Trusted,
 		Token: token, Micros: n.clock.Timestamp, Random: rand.Int64N, NewID: n.uuids.Next,
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },
-		Timeouts:  n.opts.Timeouts, Misses: n.Refills.missed.reporter,
+		Timeouts:  n.opts.Timeouts, Misses: n.Refills.missed.reporter, Lone: n.Refills.missed.lone,
 		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
 		Held:  func(t *schema.Table) request.Held { return storage.HeldBy(engine, t.ID) }, PeerLacksPaxosRead: n.clock.PeerLacksClockReports,
 		Placement: n.placementOf, TruncatedAt: n.events.EmptiedAt, Purged: n.events.PurgedAnywhere, Lacks: n.gaps.Touches, Fence: n.Members.fence,

@@ -94,6 +94,7 @@ func (n *Node) serve() {
 	n.coord.Serve(late, spawn)
 	late.Handle(messaging.RepairNote, n.Repairs.serveRepairNote)
 	late.Handle(messaging.Missed, n.Refills.missed.serve)
+	late.Handle(messaging.Confirm, n.Refills.missed.serveConfirm)
 	n.Members.startMover()
 	if n.opts.PurgeByTime && n.opts.Dir != "" {
 		n.background.Go(n.Repairs.renewHeartbeat)

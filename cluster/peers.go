@@ -115,7 +115,7 @@ type peers struct {
 // dataVerbs lists the message verbs that a node can answer only when its storage engine is open.
 var dataVerbs = [...]messaging.Verb{
 	messaging.Inspect,
-	messaging.ReadParts, messaging.PaxosRead, messaging.Missed,
+	messaging.ReadParts, messaging.PaxosRead, messaging.Missed, messaging.Confirm,
 	messaging.Write, messaging.Read, messaging.ReadRange, messaging.ReadRepair, messaging.PaxosPrepare, messaging.PaxosPropose, messaging.PaxosCommit,
 	messaging.CounterLead, messaging.Truncate, messaging.BatchStore, messaging.BatchRemove, messaging.Hint, messaging.Compare, messaging.RepairNote,
 	messaging.TruncateStep, messaging.SiftedHint, messaging.Relay, messaging.Relayed, messaging.Survey, messaging.Migration,

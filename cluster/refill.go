@@ -43,7 +43,7 @@ func (rf *refillService) newFiller(refilled func(*schema.Table) error) *refill.F
 	return refill.NewFiller(refill.Options{
 		Gaps: rf.gaps, Self: rf.self.ID, Engine: rf.engine, Coordinator: rf.coord, Alive: rf.alive, Rejoin: rf.rejoin, Log: rf.opts.Log,
 		Placement: rf.placementOf,
-		ByTime:    rf.opts.PurgeByTime,
+		ByAge:     rf.events.PurgesByAge,
 		Lost:      func(x *ring.Node) bool { return rf.metadata().IsLost(x.ID) },
 		Others:    func() refill.Others { return &peerEvents{core: rf.core} },
 		Arrivals:  func(t *schema.Table) refill.Arrivals { return arrivalsIn(rf.events.Records(), t) },

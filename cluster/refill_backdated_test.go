@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -116,10 +117,27 @@ func TestMoveSpreadsBackdated(t *testing.T) {
 
 // awaitDoubt waits until a node asks the operator about rows that may be deleted. The node must not serve them meanwhile.
 func (m *months) awaitDoubt(n *Node, deleted int) {
-	harness.Await(m.t, "the node asks for a scrub", func() bool { return strings.Contains(strings.Join(n.Refills.filler.Waits(), " "), "nodetool scrub k") })
+	harness.Await(m.t, "the node asks for a scrub", func() bool { return asks(n) })
 	if v, err := m.read(n, deleted, cql.Quorum); v > 0 || err != nil || !n.gaps.HasKey(m.table, keyOf(deleted)) {
 		m.t.Errorf("the deleted key has the value %d, or its range is open: %v", v, err)
 	}
+}
+
+func asks(n *Node) bool {
+	return strings.Contains(strings.Join(n.Refills.filler.Waits(), " "), "--keep-doubtful")
+}
+
+// answer waits until some nodes are whole. Those that ask are told to keep or to remove the doubtful rows.
+func (m *months) answer(keep bool, nodes ...*Node) (asked bool) {
+	harness.Await(m.t, "the nodes have their rows back", func() bool {
+		for _, n := range sliceutil.Filter(nodes, asks) {
+			asked = true
+			m.must(n.Tables.Rewrite(m.t.Context(), admin.Rewrite{Kind: "scrub", NoSnapshot: true, KeepDoubtful: keep}, []*schema.Table{m.table}))
+			<-time.After(2 * time.Second)
+		}
+		return all(nodes, func(n *Node) bool { return !n.gaps.Any() })
+	})
+	return asked
 }
 
 func (m *months) scrub(n *Node) {

@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// BenchmarkRecordedWrite measures the writes at QUORUM of which replicas keep a record, beside plain ones.
+// BenchmarkRecordedWrite measures the writes of which replicas keep a record, beside plain ones.
 func BenchmarkRecordedWrite(b *testing.B) {
 	nodes := openRingWith(b, 3, func(_ int, o *Options) { o.Dir, o.FS = b.TempDir(), vfs.OS{} })
 	d := &diverging{table: testKeyspace(b, nodes[0], 3)}
@@ -20,7 +20,7 @@ func BenchmarkRecordedWrite(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	from := func(timestamp int64) func(*testing.B) {
+	from := func(timestamp int64, cl cql.Consistency) func(*testing.B) {
 		return func(b *testing.B) {
 			var count atomic.Int64
 			b.ReportAllocs()
@@ -28,17 +28,18 @@ func BenchmarkRecordedWrite(b *testing.B) {
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() && !b.Failed() {
 					i := count.Add(1)
-					if err := nodes[0].Proxy.Write(b.Context(), d.cell(int(i%10000), 1, timestamp+i), cql.WriteSimple, cql.Quorum); err != nil {
+					if err := nodes[0].Proxy.Write(b.Context(), d.cell(int(i%10000), 1, timestamp+i), cql.WriteSimple, cl); err != nil {
 						b.Error(err)
 					}
 				}
 			})
 		}
 	}
-	b.Run("plain", from(time.Now().UnixMicro()))
-	b.Run("timeless", from(row.Timeless))
+	b.Run("plain", from(time.Now().UnixMicro(), cql.Quorum))
+	b.Run("lone", from(time.Now().UnixMicro(), cql.One))
+	b.Run("timeless", from(row.Timeless, cql.Quorum))
 	if err := nodes[2].Drain(b.Context()); err != nil {
 		b.Fatal(err)
 	}
-	b.Run("missed", from(time.Now().UnixMicro()))
+	b.Run("missed", from(time.Now().UnixMicro(), cql.Quorum))
 }

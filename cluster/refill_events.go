@@ -90,7 +90,7 @@ func (h *peerEvents) Arrivals(ctx context.Context, of *ring.Node, t *schema.Tabl
 func arrivalsIn(f tableevents.Records, t *schema.Table) refill.Arrivals {
 	a := refill.Arrivals{
 		Imported: f.Millis(tableevents.Imported, t.ID), Unkept: f.Millis(tableevents.ImportUnkept, t.ID),
-		Backdated: f.Millis(tableevents.Backdated, t.ID), Untraced: f.UntracedUntil(t.ID), Missed: f.Missed(t.ID),
+		Backdated: f.Millis(tableevents.Backdated, t.ID), Untraced: f.UntracedUntil(t.ID), Missed: append(f.Missed(t.ID), f.Unconfirmed()...),
 	}
 	if t.View != nil { // its rows have the timestamps of the base table's rows
 		a.Missed = append(a.Missed, f.Missed(t.View.Base)...)

@@ -2,9 +2,12 @@ package cluster
 
 import (
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"math"
+	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
@@ -20,7 +23,10 @@ import (
 // missedWrites sends and stores the reports about writes that some replicas have missed (see package missed).
 type missedWrites struct {
 	*core
-	reporter  *missed.Reporter
+	reporter *missed.Reporter
+	watch    *missed.Watch
+	// changed is set if the records have changed since keepFlushed has last begun a flush.
+	changed   atomic.Bool
 	unflushed chan struct{} // capacity 1
 }
 
@@ -28,9 +34,26 @@ func newMissedWrites(n *core) *missedWrites {
 	mw := &missedWrites{core: n, unflushed: make(chan struct{}, 1)}
 	mw.reporter = missed.NewReporter(missed.Options{
 		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
-		Placement: n.placementOf, Now: func() time.Time { return n.clock.Trusted() }, Send: mw.send,
+		Placement: n.placementOf, Send: mw.send,
 	})
+	mw.watch = missed.NewWatch(missed.WatchOptions{Save: mw.saveUnconfirmed, Ask: mw.askConfirmation, Store: mw.store})
 	return mw
+}
+
+// close must be called while the engine still takes writes. It may be called several times.
+func (mw *missedWrites) close() {
+	mw.watch.Close()
+	mw.reporter.Close()
+}
+
+func (mw *missedWrites) call(to netip.AddrPort, m messaging.Message) (reply []byte, err error) {
+	ended := make(chan struct{})
+	mw.net.Call(to, m, func(b []byte, failed error) {
+		reply, err = b, failed
+		close(ended)
+	})
+	<-ended
+	return reply, err
 }
 
 // send implements missed.Options.Send.
@@ -45,9 +68,7 @@ func (mw *missedWrites) send(to schema.UUID, r missed.Report) error {
 		return messaging.ErrUnreachable
 	}
 	body, _ := json.Marshal(r) // JSON can encode every field, so this cannot fail
-	ended := make(chan error, 1)
-	mw.net.Call(n.Internode, messaging.Message{Verb: messaging.Missed, To: to, Body: body, Timeout: time.Second}, func(_ []byte, err error) { ended <- err })
-	if err := <-ended; !messaging.IsUnserved(err) {
+	if _, err := mw.call(n.Internode, messaging.Message{Verb: messaging.Missed, To: to, Body: body, Timeout: time.Second}); !messaging.IsUnserved(err) {
 		return err
 	}
 	return nil
@@ -63,6 +84,11 @@ func (mw *missedWrites) serve(q *messaging.Request, reply func([]byte, error)) {
 
 // store records a report. It does so for every table, because an operator may later shorten the table's grace.
 func (mw *missedWrites) store(r missed.Report) error {
+	return mw.storeAt(mw.clock.Trusted().UnixMilli(), r)
+}
+
+// storeAt records a report about writes that have arrived by a time, in Unix milliseconds.
+func (mw *missedWrites) storeAt(millis int64, r missed.Report) error {
 	t := mw.Schema().ByID.At(r.Table)
 	if t == nil {
 		return nil
@@ -72,27 +98,41 @@ func (mw *missedWrites) store(r missed.Report) error {
 		return nil
 	}
 	for i := range r.Spans {
-		r.Spans[i].At = mw.clock.Trusted().UnixMilli()
+		r.Spans[i].At = millis
 	}
 	own := p.Ranges(mw.opts.Partitioner, func(replicas []*ring.Node) bool { return ring.Has(replicas, mw.self.ID) })
 	err := mw.events.NoteMissed(t.ID, mw.events.RepairedAt(t.ID, own).Add(-autorepair.Slack(t)).UnixMilli(), r.Spans...)
-	if (mw.opts.PurgeByTime || t.Options.GCGraceSeconds == 0) && slices.ContainsFunc(r.Spans, func(s missed.Span) bool { return s.Copies == 1 }) {
+	mw.changed.Store(true)
+	if mw.events.PurgesByAge(t) && slices.ContainsFunc(r.Spans, func(s missed.Span) bool { return s.Copies == 1 }) {
 		wake.Up(mw.unflushed)
 	}
 	return err
 }
 
 // restored records that a restore of the commit log has applied writes up to a timestamp on this node alone.
-func (mw *missedWrites) restored(until int64) error {
-	for _, t := range mw.engine.Tables() {
-		if mw.HasPeers() && !schema.IsSystem(t.Keyspace) {
-			if err := mw.store(missed.Report{Table: t.ID, Spans: missed.Spans{{From: math.MinInt64, To: until, Copies: 1}}}); err != nil {
-				return err
-			}
-		}
+func (mw *missedWrites) restored(until int64) (err error) {
+	if !mw.HasPeers() {
+		return nil
 	}
-	return nil
+	for _, t := range mw.userTables() {
+		err = errors.Join(err, mw.store(missed.Report{Table: t.ID, Spans: missed.Spans{{From: math.MinInt64, To: until, Copies: 1}}}))
+	}
+	return err
 }
+
+func (mw *missedWrites) userTables() []*schema.Table {
+	return sliceutil.Filter(mw.engine.Tables(), func(t *schema.Table) bool { return !schema.IsSystem(t.Keyspace) })
+}
+
+// flushed is called after each flush of a table.
+func (mw *missedWrites) flushed(t *schema.Table) {
+	if mw.changed.Load() && mw.events.PurgesByAge(t) && !schema.IsSystem(t.Keyspace) {
+		wake.Up(mw.unflushed)
+	}
+}
+
+// flushPause is the least time between two flushes of keepFlushed.
+const flushPause = 5 * time.Second
 
 // keepFlushed flushes the reports on which the only copy of a row depends. Otherwise the loss of the commit log could take the report
 // and leave the row.
@@ -103,9 +143,10 @@ func (mw *missedWrites) keepFlushed() {
 		case <-mw.life.Done():
 			return
 		}
+		mw.changed.Store(false)
 		if err := mw.engine.Flush(mw.life, eventsID); err != nil && mw.life.Err() == nil {
 			mw.opts.Log.Warn("The record of writes that other replicas have missed was not flushed", slog.Any("reason", err))
 		}
-		_ = backoff.Sleep(mw.life, missed.Ahead)
+		_ = backoff.Sleep(mw.life, flushPause)
 	}
 }

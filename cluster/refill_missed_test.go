@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/internal/missed"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql"
@@ -42,7 +41,7 @@ func ignoreWrites(nodes ...*Node) {
 // writeThrough has a coordinator set a key to 7, and waits until the write has ended on all replicas.
 func (m *months) writeThrough(n *Node, k int, at int64, cl cql.Consistency) {
 	m.must(n.Proxy.Write(m.t.Context(), m.cell(k, 7, at), cql.WriteSimple, cl))
-	<-time.After(n.coord.Timeouts().Write + 2*missed.Ahead)
+	<-time.After(n.coord.Timeouts().Write + 2*flushPause)
 }
 
 // purgeOn writes a key on all nodes, and deletes and purges it on some.
@@ -76,17 +75,31 @@ func (m *months) expectKept(n *Node, kept, deleted int) {
 	}
 }
 
+// newByAge returns a ring without hints that has tombstone_gc: timeout, or else a table without a grace.
+func newByAge(t *testing.T, seed uint64, timeout bool) *months {
+	m := newMonthsWith(t, seed, func(o *Options) { o.PurgeByTime, o.Peers.Hints.Disabled = timeout, true })
+	if !timeout {
+		m.setGrace(0)
+	}
+	return m
+}
+
+// expectMissedKept is expectKept for a reported write. The node must ask about it, unless the table has no grace.
+func (m *months) expectMissedKept(n *Node, kept, deleted int) {
+	m.t.Helper()
+	if asked := m.answer(true, n); asked != n.opts.PurgeByTime {
+		m.t.Errorf("the node has asked: %t", asked)
+	}
+	m.expectKept(n, kept, deleted)
+}
+
 // eachPurgeByAge runs a test for both ways in which a table purges tombstones without a repair.
 func eachPurgeByAge(t *testing.T, test func(*months)) {
 	for name, timeout := range map[string]bool{"no grace": false, "timeout": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			harness.Bubble(t, func(t *testing.T) {
-				m := newMonthsWith(t, 1, func(o *Options) { o.PurgeByTime, o.Peers.Hints.Disabled = timeout, true })
-				if !timeout {
-					m.setGrace(0)
-				}
-				test(m)
+				test(newByAge(t, 1, timeout))
 			})
 		})
 	}
@@ -115,7 +128,7 @@ func TestLossKeepsMissedWrite(t *testing.T) {
 					m.purgeOn(backdatedKeys, sliceutil.Filter(m.nodes, func(x *Node) bool { return x != n })...)
 				}
 				m.jump(11 * day)
-				m.expectKept(m.loseTombstones(n)[0], 0, backdatedKeys)
+				m.expectMissedKept(m.loseTombstones(n)[0], 0, backdatedKeys)
 			})
 		})
 	}
@@ -130,8 +143,12 @@ func TestTwoLossesKeepQuorumWrite(t *testing.T) {
 		if got := m.nodes[2].events.Records().Missed(m.table.ID); len(got) != 1 || got[0].Copies != 2 {
 			m.t.Errorf("the replica that has not coordinated the write knows of %v", got)
 		}
-		m.purgeOn(1, m.nodes[0])
-		for _, n := range m.loseTombstones(m.nodes[1:]...) {
+		m.jump(11 * day)
+		damaged := m.loseTombstones(m.nodes[1:]...)
+		if m.answer(true, damaged...) && !damaged[0].opts.PurgeByTime {
+			m.t.Error("a node asks about a reported write to a table without a grace")
+		}
+		for _, n := range damaged {
 			m.expectKept(n, 0, 1)
 		}
 	})
@@ -174,7 +191,7 @@ func TestMissedWriteMoves(t *testing.T) {
 		m.kill(n)
 		m.jump(11 * day)
 		holders := sliceutil.Filter(m.nodes, func(x *Node) bool { return m.values(x)[0] == 7 })
-		m.expectKept(m.loseTombstones(holders[0])[0], 0, 1)
+		m.expectMissedKept(m.loseTombstones(holders[0])[0], 0, 1)
 	})
 }
 
@@ -186,11 +203,15 @@ func TestMissedWriteOutlivesLog(t *testing.T) {
 		ignoreWrites(m.nodes[:2]...)
 		m.writeThrough(n, 0, m.timestamp(), cql.One)
 		m.files(n)
-		disk := m.stop(n)
-		m.must(vfs.RemoveAll(disk, "data/commitlog"), disk.MkdirAll("data/commitlog"))
-		m.lose(disk, refill.LostLog)
-		m.expectKept(m.resume(n, disk), 0, 1)
+		m.expectKept(m.loseLog(n), 0, 1)
 	})
+}
+
+func (m *months) loseLog(n *Node) *Node {
+	disk := m.stop(n)
+	m.must(vfs.RemoveAll(disk, "data/commitlog"), disk.MkdirAll("data/commitlog"))
+	m.lose(disk, refill.LostLog)
+	return m.resume(n, disk)
 }
 
 // TestLossKeepsTimeless gives one replica a row whose timestamp is too large to be a time.

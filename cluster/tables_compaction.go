@@ -127,7 +127,7 @@ func (ops *tableOps) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sch
 		// A scrub can take hours. So first give up the rows that are already known to be lost and that no other node has. Reads of their
 		// token ranges then work again at once.
 		for _, t := range tables {
-			ops.refills.filler.Settle(t.ID)
+			ops.refills.filler.Settle(t.ID, r.KeepDoubtful)
 			if err := ops.refills.salvager.giveUp(t); err != nil {
 				return err
 			}

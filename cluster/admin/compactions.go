@@ -204,6 +204,8 @@ type Rewrite struct {
 	NoValidate    bool `json:"no_validate,omitempty"`
 	NoSnapshot    bool `json:"no_snapshot,omitempty"`
 	SkipCorrupted bool `json:"skip_corrupted,omitempty"`
+	// KeepDoubtful makes scrub keep the rows that a node with lost tombstones cannot tell from deleted rows.
+	KeepDoubtful bool `json:"keep_doubtful,omitempty"`
 	// All makes upgradesstables also rewrite the SSTables that already have the current version. A nonzero MaxTimestamp limits the rewrite
 	// to SSTables that were created before that time.
 	All          bool  `json:"all,omitempty"`

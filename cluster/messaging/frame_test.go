@@ -22,6 +22,7 @@ func sample(r *rand.Rand, size int) message {
 		if r.IntN(2) == 0 {
 			m.trace[r.IntN(16)] = 1
 		}
+		m.notLone = r.IntN(2) == 0
 	}
 	return m
 }

@@ -11,11 +11,13 @@ import (
 // The supported protocol versions. A connection uses the highest that both sides know.
 const (
 	minVersion = 1
-	maxVersion = costVersion
+	maxVersion = loneVersion
 	// tagVersion is the first version whose requests may have a tag.
 	tagVersion = 2
 	// costVersion is the first version whose requests may ask for their cost.
 	costVersion = 3
+	// loneVersion is the first version whose requests may have Message.NotLone.
+	loneVersion = 4
 )
 
 // magic begins a handshake in both directions.

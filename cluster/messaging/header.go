@@ -30,13 +30,16 @@ const (
 	tagged = 0x10
 	// costed marks a request that asks for its cost, and a reply whose header includes that cost.
 	costed = 0x20
+	// notLone stands for Message.NotLone.
+	notLone = 0x40
 )
 
 // header precedes a message's body.
 type header struct {
-	kind   kind
-	answer bool // an answer is wanted
-	costed bool
+	kind    kind
+	answer  bool // an answer is wanted
+	costed  bool
+	notLone bool
 	// The fields "verb", "epoch", "budget", "trace" and "tag" are set only in a request.
 	verb Verb
 	// size is the size of the body in bytes.
@@ -79,6 +82,9 @@ func (h *header) append(dst []byte) []byte {
 	}
 	if h.costed {
 		k |= costed
+	}
+	if h.notLone {
+		k |= notLone
 	}
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(h.size))
 	dst = append(dst, k)
@@ -128,7 +134,7 @@ func (h *header) parse(b []byte) (n int, err error) {
 		}
 		return replyHeader + costBytes, nil
 	}
-	if k&^(wantsReply|traced|tagged) != 0 {
+	if k&^(wantsReply|traced|tagged|notLone) != 0 {
 		return 0, errFrame("unknown kind %#x of message", k)
 	}
 	n = requestHeader
@@ -142,7 +148,7 @@ func (h *header) parse(b []byte) (n int, err error) {
 	if len(b) < n {
 		return 0, errFrame("a message's header ends early")
 	}
-	h.answer = k&wantsReply != 0
+	h.answer, h.notLone = k&wantsReply != 0, k&notLone != 0
 	h.verb = Verb(binary.LittleEndian.Uint16(b[13:]))
 	h.epoch = binary.LittleEndian.Uint64(b[15:])
 	h.budget = time.Duration(binary.LittleEndian.Uint32(b[23:])) * time.Microsecond

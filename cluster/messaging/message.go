@@ -41,14 +41,18 @@ type Message struct {
 	Tag fair.Tag
 	// Cost, unless nil, learns what the receiver has read for the request. Nodes with a protocol version below 3 do not report that.
 	Cost cost.Sink
+	// NotLone says that a write succeeds only once a second replica has it, or that it has no second replica. Nodes with a protocol version
+	// below 4 neither send nor get it.
+	NotLone bool
 }
 
 // Request is a Message on the receiving side.
 type Request struct {
-	From  netip.AddrPort // the sender's internode address
-	Epoch uint64         // the sender's metadata epoch
-	Trace [16]byte
-	Tag   fair.Tag
+	From    netip.AddrPort // the sender's internode address
+	Epoch   uint64         // the sender's metadata epoch
+	Trace   [16]byte
+	Tag     fair.Tag
+	NotLone bool
 	// Deadline is the arrival time plus the sender's remaining timeout.
 	Deadline time.Time
 	Body     []byte // the handler may keep it

@@ -206,7 +206,10 @@ func (m *Messenger) Traffic(peer netip.AddrPort) (heard time.Time, waiting bool)
 func (m *Messenger) callSelf(msg *Message, done func(reply []byte, err error)) {
 	now, verb, f := m.clock(), msg.Verb, m.handler(msg.Verb)
 	deadline := now + int64(msg.Timeout)
-	q := &Request{From: m.opts.Address, Epoch: cmp.Or(msg.Epoch, m.epoch()), Trace: msg.Trace, Tag: msg.Tag, Deadline: m.began.Add(time.Duration(deadline)), Body: msg.Body, Cost: msg.Cost}
+	q := &Request{
+		From: m.opts.Address, Epoch: cmp.Or(msg.Epoch, m.epoch()), Trace: msg.Trace, Tag: msg.Tag, Deadline: m.began.Add(time.Duration(deadline)),
+		Body: msg.Body, Cost: msg.Cost, NotLone: msg.NotLone,
+	}
 	id, ok := uint64(0), msg.To == [16]byte{} || msg.To == m.id.Load().host
 	if ok {
 		id, ok = m.self.begin(call{done: done, verb: verb, begun: now}, deadline)

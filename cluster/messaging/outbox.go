@@ -122,6 +122,7 @@ func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 		}
 		w.sent.add(o.size)
 		if o.kind == kindRequest {
+			o.notLone = o.notLone && c.version >= loneVersion
 			if o.budget = time.Duration(o.deadline - now); c.version < costVersion {
 				if o.costed = false; c.version < tagVersion {
 					o.tag = fair.Tag{}

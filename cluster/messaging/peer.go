@@ -73,8 +73,11 @@ func (m *Messenger) newPeer(addr netip.AddrPort) *peer {
 func (p *peer) call(msg *Message, done func(reply []byte, err error)) {
 	now := p.m.clock()
 	o := outgoing{
-		header: header{kind: kindRequest, verb: msg.Verb, size: len(msg.Body), epoch: cmp.Or(msg.Epoch, p.m.epoch()), trace: msg.Trace, tag: msg.Tag, answer: done != nil, costed: msg.Cost != nil},
-		body:   msg.Body, to: msg.To, queued: now, deadline: now + int64(msg.Timeout),
+		header: header{
+			kind: kindRequest, verb: msg.Verb, size: len(msg.Body), epoch: cmp.Or(msg.Epoch, p.m.epoch()), trace: msg.Trace, tag: msg.Tag,
+			answer: done != nil, costed: msg.Cost != nil, notLone: msg.NotLone,
+		},
+		body: msg.Body, to: msg.To, queued: now, deadline: now + int64(msg.Timeout),
 	}
 	if o.to == [16]byte{} && !msg.Verb.trait().open {
 		o.to = p.m.opts.HostAt(p.addr)

@@ -80,6 +80,8 @@ const (
 
 	// Missed tells a replica which of its writes other replicas have missed (see package cluster/internal/missed).
 	Missed Verb = 63
+	// Confirm asks a coordinator whether it has reported all such writes.
+	Confirm Verb = 64
 
 	// The package cluster/internal/coordinator uses these verbs for a remote data center.
 

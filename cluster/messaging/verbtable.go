@@ -84,6 +84,7 @@ var traits = [...]trait{
 	RepairNote:   {name: "FINALIZE_COMMIT_MSG", lane: Small},
 	TraceEvents:  {name: "_TRACE", lane: Small},
 	Missed:       {name: "_MISSED", lane: Small},
+	Confirm:      {name: "_CONFIRM", lane: Small},
 
 	Relay:   {name: "_RELAY", lane: Small, pace: awaited},
 	Relayed: {name: "_RELAYED", lane: Small},

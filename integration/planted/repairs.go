@@ -6,6 +6,8 @@ const (
 	arrivals = "storage/arrivals/arrivals.go"
 	nodes    = "./cluster"
 	months   = "TestRepairedIsTrue"
+	mishaps  = "TestLossNeverGuesses"
+	watching = "cluster/refill_unconfirmed.go"
 	pruning  = "cluster/internal/refill/prune.go"
 )
 
@@ -29,17 +31,30 @@ var repairBugs = []bug{
 	{"repaired: an import is protected forever", "cluster/internal/refill/imports.go", "f.At*1000 < since", "f.At < 0", nodes, "TestOldCopyWithBackdated"},
 	{"repaired: a move leaves backdated rows on one node", "cluster/internal/mover/data.go", "d.spreadBackdated(ctx, pieces)", "nil", nodes, "TestMoveSpreadsBackdated"},
 	{"repaired: the snapshot of an import can be cleared", "cluster/tables_snapshots.go", "picked && shown.AwaitsRepair", "!picked", nodes, "TestLossAfterImport"},
-	{"repaired: a missed write counts as deleted", coordinator + "write.go", "w.c.misses.Write(w.body, w.absent)", "", nodes, months},
+	{"repaired: a missed write counts as deleted", coordinator + "lone.go", "w.c.misses.Write(w.body, w.absent)", "", nodes, months},
 	{"repaired: a silent replica counts as having the write", coordinator + "write.go", "err != nil {\n\t\tw.absent", "err != nil && !silent {\n\t\tw.absent", nodes, "TestLossKeepsMissedWrite"},
 	{"repaired: a restored log counts as spread", "cluster/tables_import.go", "stats.Mutations > 0", "stats.Mutations < 0", nodes, "TestLossKeepsMissedWrite"},
 	{"repaired: an import without a snapshot counts as spread", pruning, "fetched || t.lacksRepairAfter(p.keepUntil)", "fetched", nodes, "TestLossKeepsMissedWrite"},
-	{"repaired: one witness outvotes a quorum", pruning, "(at, t.silent, spread)", "(at, 1, spread)", nodes, "TestTwoLossesKeepQuorumWrite"},
-	{"repaired: a write that a witness had is protected", pruning, "(at, t.silent, spread)", "(at, 2, spread)", nodes, "TestMissedWriteStaysDeleted"},
-	{"repaired: a missed write is protected forever", pruning, "(at, t.silent, spread)", "(at, t.silent, 0)", nodes, "TestMissedWriteStaysDeleted"},
+	{"repaired: one witness outvotes a quorum", pruning, "(timestamp, t.silent, p.spread(t))", "(timestamp, 1, p.spread(t))", nodes, "TestTwoLossesKeepQuorumWrite"},
+	{"repaired: a write that a witness had is protected", pruning, "(timestamp, t.silent, p.spread(t))", "(timestamp, 2, p.spread(t))", nodes, "TestMissedWriteStaysDeleted"},
+	{"repaired: a missed write is protected forever", pruning, "(timestamp, t.silent, p.spread(t))", "(timestamp, t.silent, 0)", nodes, "TestMissedWriteStaysDeleted"},
 	{"repaired: a move forgets the missed writes", "cluster/refill_events.go", ", theirs.Missed(t.ID)...", "", nodes, "TestMissedWriteMoves"},
 	{"repaired: missed writes are only in the commit log", "cluster/refill.go", "rf.background.Go(rf.missed.keepFlushed)", "", nodes, "TestMissedWriteOutlivesLog"},
 	{"repaired: a huge timestamp counts as old", "cluster/internal/backdated/backdated.go", " && at < row.Timeless", "", nodes, "TestLossKeepsTimeless"},
-	{"repaired: a node without its records guesses", pruning, "p.mustAsk && !p.settled", "false", nodes, "TestLostRecordOfBackdated"},
+	{"repaired: a node without its records guesses", pruning, "p.mustAsk && p.verdict == undecided", "false", nodes, "TestLostRecordOfBackdated"},
+	{"repaired: a replica does not watch a peer's lone write", "cluster/internal/replica/serve.go", "r.opts.Lone(q.From, ms)", "", nodes, mishaps},
+	{"repaired: a coordinator does not watch its own lone write", coordinator + "lone.go", "w.c.lone(w.c.self.Internode, ms)", "", nodes, mishaps},
+	{"repaired: a restarted coordinator confirms", "cluster/internal/missed/watch.go", "c.Uptime < time.Since(x.opened)", "c.Uptime < 0", nodes, mishaps},
+	{"repaired: a running write is confirmed", "cluster/internal/missed/confirm.go", "running <= round", "running > round", nodes, mishaps},
+	{"repaired: a start forgets the unconfirmed writes", watching, "len(spans) == 0 ||", "!upgraded ||", nodes, mishaps},
+	{"repaired: two damaged replicas guess", pruning, "t.silent > 1", "t.silent > 2", nodes, mishaps},
+	{"repaired: two damaged replicas keep a huge timestamp", pruning, "-1 || !schema.IsSystem(w.table.Keyspace)", "-1", nodes, mishaps},
+	{"repaired: a missed write stays after its grace", pruning, " && (p.graceless || !p.NeedsConsent(p.table))", "", nodes, mishaps},
+	{"repaired: the operator cannot keep rows", pruning, "p.verdict == keepRows", "p.verdict > keepRows", nodes, mishaps},
+	{"repaired: an older version's rows count as spread", "cluster/node_engine.go", "last != nil && !n.clock.Previous().Watched", "false", nodes, "TestLossAfterUpgrade"},
+	{"repaired: an old copy's rows count as new", watching, "min(mw.clock.Previous()", "max(mw.clock.Previous()", nodes, "TestCopyFromBeforeUpgrade"},
+	{"repaired: a hint counts as spread", watching, "mw.reporter.Doubt(mw.self.ID, ms)", "", nodes, "TestHintIsDoubted"},
+	{"repaired: unconfirmed writes are only in the commit log", "cluster/tables_snapshots.go", "ops.refills.missed.flushed(t)", "", nodes, "TestUnconfirmedOutlivesLog"},
 	{"repaired: backdated partitions are not compared", "cluster/repair_changes.go", "since, c.backdatedIn(t, all)", "since, nil", nodes, months},
 	{"repaired: a baseline outlives the grace of a new tombstone", arrivals, "!b.mayPurge(cutoff)", "cutoff.Now > 0", "./storage", "TestArrivals"},
 	{"repaired: a baseline outlives the purge of a new tombstone", arrivals, "b.mayPurge(task.Cutoff) || ", "", "./storage", "TestArrivals"},

@@ -19,6 +19,8 @@ type Spared struct {
 	Updates bool
 	// Late returns, in ascending order, the old timestamps of those parts of a row that have arrived only lately, for example by an import.
 	Late func(p *Partition, r *row.Row, static bool) ([]int64, error)
+	// Deleting, unless nil, is called with the timestamp of each marker and cell that Surplus deletes.
+	Deleting func(at token.Token, timestamp int64)
 }
 
 // Surplus returns mutations that delete the data which the answer "ours" has and the answer "theirs" lacks.
@@ -80,6 +82,12 @@ func (s *surplus) partition(p, other *Partition) bool {
 	return s.found
 }
 
+func (s *surplus) deleting(timestamp int64) {
+	if s.spared.Deleting != nil && timestamp != row.NoTimestamp {
+		s.spared.Deleting(s.ours.Token, timestamp)
+	}
+}
+
 // row adds deletions for the data that the row r has and the other replica's row t lacks. t may be nil.
 func (s *surplus) row(r, t *row.Row, static bool) {
 	if t == nil {
@@ -109,6 +117,8 @@ func (s *surplus) row(r, t *row.Row, static bool) {
 	whole := row.NoTimestamp
 	if at := r.Liveness.Timestamp; old(at) && at < kept.MinTimestamp {
 		whole = at
+		s.deleting(at)
+
 	}
 	var cells []row.Cell
 	for i := range r.Cells {
@@ -120,11 +130,13 @@ func (s *surplus) row(r, t *row.Row, static bool) {
 		}
 		switch {
 		case known || c.IsTombstone() || !old(c.Timestamp):
+			continue
 		case !static && c.Timestamp < kept.MinTimestamp:
 			whole = max(whole, c.Timestamp)
 		default:
 			cells = append(cells, row.Cell{Column: c.Column, Path: c.Path, Timestamp: c.Timestamp, Local: row.LongAgo})
 		}
+		s.deleting(c.Timestamp)
 	}
 	if whole == row.NoTimestamp && len(cells) == 0 {
 		return

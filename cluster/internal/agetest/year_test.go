@@ -80,7 +80,10 @@ func TestYear(t *testing.T) {
 						"CREATE TABLE k.kept (k int PRIMARY KEY, v text)")
 				})
 				for today := range harness.Count(t, "AGE_DAYS", 365) {
+					// It is chance which statement a compaction would be charged to.
+					a.everywhere("disableautocompaction")
 					a.session(func(conn *client.Conn) { a.work(conn, today) })
+					a.everywhere("enableautocompaction")
 					a.operate(today)
 					if len(c.restarted) > 0 {
 						a.restart(c.restarted[today%len(c.restarted)])
@@ -125,11 +128,16 @@ func (a *aging) work(conn *client.Conn, today int) {
 	}
 }
 
-func (a *aging) operate(today int) {
+// everywhere runs a command of nodetool on each node.
+func (a *aging) everywhere(command string) {
 	for node := range a.Nodes {
-		a.Tool(node, fmt.Sprintf("snapshot -t s%d --ttl 2d k", today))
-		a.Tool(node, "flush")
+		a.Tool(node, command)
 	}
+}
+
+func (a *aging) operate(today int) {
+	a.everywhere(fmt.Sprintf("snapshot -t s%d --ttl 2d k", today))
+	a.everywhere("flush")
 	a.Tool(0, "repair --full")
 }
 
@@ -141,9 +149,7 @@ func (a *aging) restart(node int) {
 // night moves the clocks to the next day. Every fifth night leaves time for the work that the nodes do once a minute.
 func (a *aging) night(today int) {
 	a.ahead.Add(int64(day))
-	for node := range a.Nodes {
-		a.Tool(node, "acceptclock")
-	}
+	a.everywhere("acceptclock")
 	if <-time.After(3 * time.Second); today%5 == 0 {
 		<-time.After(time.Minute)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"math"
 	"path"
 	"time"
 
@@ -35,7 +36,21 @@ type Past struct {
 	Jumped int64 `json:"jumped,omitempty"`
 	// Stopped is true if the node shut down cleanly. The clock was then not used after this save.
 	Stopped bool `json:"stopped,omitempty"`
+	// Watched is set by each version that watches lone writes (see package missed). It is in this file because an older version rewrites
+	// the file without it, so that a downgrade is noticed too.
+	Watched bool `json:"watched,omitempty"`
 }
+
+// End returns a time by which the run had ended, in Unix microseconds. It returns the highest time if nothing was saved.
+func (p Past) End() int64 {
+	if p.Own == 0 {
+		return math.MaxInt64
+	}
+	return p.Own + p.Jump + margin
+}
+
+// Previous returns what the node's previous run has saved.
+func (c *Clock) Previous() Past { return c.previous }
 
 // ReadPast reads the saved state of the clock from a node's folder. It returns the zero value if the file does not exist, and the zero
 // value with an error if the file is damaged.
@@ -95,7 +110,7 @@ func (c *Clock) past() Past {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r, now := c.lookLocked()
-	p := Past{Own: r.own, Count: max(r.count, c.count.Load())}
+	p := Past{Own: r.own, Count: max(r.count, c.count.Load()), Watched: true}
 	if r.step() > 0 {
 		p.Jump, p.Jumped = r.step(), r.own-(c.uptimeLocked(now)-c.changed)
 	}
@@ -131,7 +146,7 @@ func (c *Clock) Close(fsys vfs.FS, dir string) error {
 }
 
 func save(fsys vfs.FS, dir string, p Past) error {
-	// This cannot fail, because a Past has only numbers and a flag.
+	// This cannot fail, because a Past has only numbers and flags.
 	b, _ := json.Marshal(p)
 	return vfs.ReplaceFile(fsys, path.Join(dir, Name), vfs.Seal(b))
 }

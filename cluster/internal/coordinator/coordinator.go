@@ -96,6 +96,9 @@ type Misses interface {
 	Write(mutations []byte, absent []*ring.Node)
 	// Commit is called for each replica that misses the commit of a transaction, which a majority applies.
 	Commit(mutations []byte, absent *ring.Node)
+	// BeginLone is called before a lone write is sent. If its result is not 0, EndLone gets it after any call of Write.
+	BeginLone() (round uint64)
+	EndLone(round uint64)
 }
 
 // noMisses implements Misses for a node that reports nothing.
@@ -104,6 +107,10 @@ type noMisses struct{}
 func (noMisses) Write([]byte, []*ring.Node) {}
 
 func (noMisses) Commit([]byte, *ring.Node) {}
+
+func (noMisses) BeginLone() uint64 { return 0 }
+
+func (noMisses) EndLone(uint64) {}
 
 // Timeouts are how long the coordinator waits for replicas.
 type Timeouts = cql.Timeouts
@@ -157,8 +164,9 @@ type Options struct {
 	VotesSync bool
 	// Hints stores the writes that other nodes have missed. It is nil if this node stores no hints.
 	Hints Hints
-	// Misses may be nil.
+	// Misses may be nil. If it is set, so must be Lone, which is called before the local replica applies a lone write.
 	Misses   Misses
+	Lone     func(coordinator netip.AddrPort, ms []request.Mutation)
 	Batchlog BatchlogStrategy
 	Timeouts Timeouts
 }
@@ -196,6 +204,7 @@ type state struct {
 	lacks              func(*request.Read) bool
 	hints              Hints
 	misses             Misses
+	lone               func(netip.AddrPort, []request.Mutation)
 	speeds             speeds
 	held               func(*schema.Table) request.Held
 	peerLacksPaxosRead func() bool
@@ -255,7 +264,7 @@ func New(o Options) *Coordinator {
 		c.rounds.Store(uint32(o.Random(1 << 32)))
 		c.relays.tickets.Store(uint64(o.Random(1 << 62)))
 	}
-	c.misses = cmp.Or[Misses](o.Misses, noMisses{})
+	c.misses, c.lone = cmp.Or[Misses](o.Misses, noMisses{}), o.Lone
 	c.contended, c.batchlog, c.maxMessage = o.Contended, o.Batchlog, cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage)
 	c.health, c.votesSync, c.slowed = cmp.Or[Health](o.Health, noSuspects{}), o.VotesSync, o.Slowed
 	c.SetTimeouts(o.Timeouts)

@@ -89,7 +89,9 @@ func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answ
 		}
 	}
 	if !p.second && p.Timeless {
-		doubtful, err := answer.Surplus(r.layout, sides[0], sides[1], p.Spared, true)
+		trial := p.Spared
+		trial.Deleting = nil
+		doubtful, err := answer.Surplus(r.layout, sides[0], sides[1], trial, true)
 		if err != nil {
 			return err
 		}

@@ -189,6 +189,8 @@ type writing struct {
 	// decided is set if a majority has accepted the write in Paxos. The next proposer would commit the write, so it already meets the
 	// level ANY.
 	decided bool
+	// round is the result of Misses.BeginLone, or 0 if the write is not lone.
+	round uint64
 
 	mu   sync.Mutex // guards the rest
 	acks *Acks
@@ -227,12 +229,13 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	}
 	w.acks, w.left = newWriteAcks(p, cl, c.self.DC, live, ms[0].Token), len(live)+1
 	m := messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: timeout, Epoch: p.Epoch}
+	w.classify(&m, len(replicas))
 	if c.replaying {
 		m.Verb = messaging.ReadRepair
 	}
 	if self && !applied && len(live) > 1 && slices.ContainsFunc(ms, func(m request.Mutation) bool { return len(m.Table.Views) > 0 }) {
 		own := request.Clone(ms)
-		w.hold(m, func() error { return c.applyHere(p, own) })
+		w.hold(m, func() error { return w.applyHere(p, own) })
 		self = false
 	}
 	flying := c.Depart()
@@ -244,15 +247,18 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	}
 	flying.Add(-1)
 	if self && applied {
+		w.watchHere(ms)
 		w.end(c.self, nil)
 	} else if self {
-		w.end(c.self, c.applyHere(p, ms))
+		w.end(c.self, w.applyHere(p, ms))
 	}
 	w.end(nil, nil) // all replicas have been asked
 }
 
 // applyHere applies the mutations of startWrite on the local replica.
-func (c *Coordinator) applyHere(p *ring.Placement, ms []request.Mutation) error {
+func (w *writing) applyHere(p *ring.Placement, ms []request.Mutation) error {
+	c := w.c
+	w.watchHere(ms)
 	return c.fenced(p.Epoch, func() error {
 		if c.replaying {
 			return c.local.ApplyDecided(stuck.BatchOrRepair, ms)
@@ -293,8 +299,8 @@ func (w *writing) end(n *ring.Node, err error) {
 	if err != nil {
 		w.absent = append(w.absent, n)
 	}
-	if w.left--; w.left == 0 && len(w.absent) > 0 {
-		w.c.misses.Write(w.body, w.absent)
+	if w.left--; w.left == 0 {
+		w.report()
 	}
 	w.hinted = w.hinted || hinted || kept
 	status := w.acks.Status()

@@ -2,6 +2,7 @@ package missed
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,13 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-const (
-	// reportEvery is the pause between two reports about one table to one replica. The first report goes out at once.
-	reportEvery = time.Second
-	// Ahead is how far a report about current writes reaches into the future. If the coordinator crashes during an outage, its last report
-	// then covers the writes that it could no longer report.
-	Ahead = 5 * time.Second
-)
+// reportEvery is the pause between two reports about one table to one replica. The first report goes out at once.
+const reportEvery = time.Second
 
 // Report is the body of messaging.Missed, as JSON.
 type Report struct {
@@ -30,7 +26,7 @@ type Options struct {
 	// Table and Placement return nil for a dropped table.
 	Table     func(schema.UUID) *schema.Table
 	Placement func(*schema.Table) *ring.Placement
-	Now       func() time.Time
+
 	// Send delivers a report to a node, which may be this one. After an error, the report is sent again.
 	Send func(to schema.UUID, r Report) error
 }
@@ -41,17 +37,23 @@ type Reporter struct {
 	life    context.Context
 	end     context.CancelFunc
 	senders sync.WaitGroup
+	started time.Time
 
-	mu sync.Mutex // guards due, and the end of life
+	mu sync.Mutex // guards the rest, and the end of life
 	// due holds the spans that have yet to be sent. Each entry has a goroutine, so that a sick replica delays no other one.
 	due map[topic]Spans
+	// sending holds the spans that were sent last.
+	sending map[topic]Spans
+	// running counts the lone writes that have not ended, by the round in which they began.
+	running map[uint64]int
+	round   uint64
 }
 
 type topic struct{ node, table schema.UUID }
 
 // NewReporter returns a Reporter, which must be closed.
 func NewReporter(o Options) *Reporter {
-	r := &Reporter{opts: o, due: map[topic]Spans{}}
+	r := &Reporter{opts: o, started: time.Now(), due: map[topic]Spans{}, sending: map[topic]Spans{}, running: map[uint64]int{}, round: 1}
 	r.life, r.end = context.WithCancel(context.Background())
 	return r
 }
@@ -66,11 +68,23 @@ func (r *Reporter) Commit(mutations []byte, absent *ring.Node) {
 	r.add(mutations, []*ring.Node{absent}, func(replicas int) int { return replicas/2 + 1 })
 }
 
+// Doubt tells a replica that it is unknown which other replicas have some writes.
+func (r *Reporter) Doubt(replica schema.UUID, ms []request.Mutation) {
+	for i := range ms {
+		if m := &ms[i]; bringsRows(m) {
+			r.queue(topic{replica, m.Table.ID}, Span{From: m.Stats.MinTimestamp, To: m.Stats.MaxTimestamp})
+		}
+	}
+}
+
+// bringsRows is false for a mutation that has only deletions, or whose table was dropped.
+func bringsRows(m *request.Mutation) bool { return m.Table != nil && m.Stats.MaxTTL != 0 }
+
 func (r *Reporter) add(mutations []byte, absent []*ring.Node, copies func(replicas int) int) {
 	ms, _ := request.DecodeMutations(mutations, r.opts.Table) // this node has just encoded them
 	for i := range ms {
 		m := &ms[i]
-		if m.Table == nil || m.Stats.MaxTTL == 0 { // a mutation without values brings no row
+		if !bringsRows(m) {
 			continue
 		}
 		p := r.opts.Placement(m.Table)
@@ -78,9 +92,7 @@ func (r *Reporter) add(mutations []byte, absent []*ring.Node, copies func(replic
 			continue
 		}
 		span := Span{From: m.Stats.MinTimestamp, To: m.Stats.MaxTimestamp, Copies: copies(len(p.Replicas(m.Token)))}
-		if r.opts.Now().Sub(time.UnixMicro(span.To)).Abs() < time.Minute {
-			span.To += Ahead.Microseconds()
-		}
+
 		writers := p.Writers(m.Token)
 		for _, n := range writers {
 			// If no replica has the write, a hint may still bring it to any one of them.
@@ -119,7 +131,8 @@ func (r *Reporter) take(to topic) Spans {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	spans := r.due[to]
-	if r.due[to] = nil; len(spans) == 0 {
+	if r.due[to], r.sending[to] = nil, slices.Clone(spans); len(spans) == 0 {
+		delete(r.sending, to)
 		delete(r.due, to)
 	}
 	return spans

@@ -3,6 +3,8 @@
 // A replica that has lost tombstones removes the old rows that the other replicas lack (see package refill). If the table purges tombstones
 // without a repair, nothing proves that those replicas ever had the rows. Only the coordinator of a write knows that, so it reports to the
 // replicas. Such a table may never be repaired, so the replicas keep a bounded number of timestamp spans, and not a record of each row.
+//
+// A write is lone if one of its several replicas is enough for the client, as at the level ONE.
 package missed
 
 import (
@@ -15,7 +17,7 @@ type Span struct {
 	// From and To are the lowest and the highest timestamp.
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	// Copies is how many replicas are known to have the writes.
+	// Copies is how many replicas are known to have the writes. It is 0 if no coordinator has said so: all replicas may have them.
 	Copies int `json:"copies"`
 	// At is the time of the last report, in Unix milliseconds by the replica's clock. A later repair has spread the writes.
 	At int64 `json:"at,omitempty"`
@@ -52,10 +54,17 @@ func (s Spans) closest() (at int, distance uint64) {
 	return at, distance
 }
 
-// Covers reports whether a write with a timestamp may be on at most so many replicas. Reports from before the time "since", in Unix
-// milliseconds, do not count.
+// Covers reports whether a write with a timestamp is reported to be on at most so many replicas. Reports from before the time "since", in
+// Unix milliseconds, do not count.
 func (s Spans) Covers(timestamp int64, copies int, since int64) bool {
-	return slices.ContainsFunc(s, func(x Span) bool {
-		return x.From <= timestamp && timestamp <= x.To && x.Copies <= copies && x.At >= since
-	})
+	return slices.ContainsFunc(s, func(x Span) bool { return x.has(timestamp, since) && 0 < x.Copies && x.Copies <= copies })
+}
+
+// Doubts is Covers for the writes whose number of copies is unknown.
+func (s Spans) Doubts(timestamp, since int64) bool {
+	return slices.ContainsFunc(s, func(x Span) bool { return x.has(timestamp, since) && x.Copies == 0 })
+}
+
+func (x Span) has(timestamp, since int64) bool {
+	return x.From <= timestamp && timestamp <= x.To && x.At >= since
 }

@@ -49,8 +49,8 @@ type Options struct {
 	// Others is called once each time the Filler tries to fetch all lost rows. The returned value may cache the other nodes' answers for
 	// that attempt.
 	Others func() Others
-	// ByTime is set if tombstone_gc is timeout, so that tombstones are purged without a repair.
-	ByTime bool
+	// ByAge reports whether a table purges tombstones without a repair.
+	ByAge func(*schema.Table) bool
 	// Arrivals returns which rows of a table this node may be alone with.
 	Arrivals func(*schema.Table) Arrivals
 	// Backdated returns the timestamps of a row that do not show that they were written since a time (see backdated.Log.Since).
@@ -179,7 +179,7 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 			waits = append(waits, doubtAdvice(t))
 			continue
 		}
-		w := &filling{Options: &f.opts, others: others, gap: x, table: t, settled: d.settled, purged: map[schema.UUID]Purged{}, saved: time.Now()}
+		w := &filling{Options: &f.opts, others: others, gap: x, table: t, verdict: d.verdict, purged: map[schema.UUID]Purged{}, saved: time.Now()}
 		if err := w.run(ctx); err != nil && ctx.Err() == nil {
 			w.waits = append(w.waits, fmt.Sprintf("This node has lost rows, and tries again to fetch them: %v.", err))
 		}
@@ -232,8 +232,9 @@ type filling struct {
 	lacking []*ring.Node
 	purged  map[schema.UUID]Purged // by node
 	imports *imports               // nil until it is needed
-	// doubted is set if a range stays closed because of errDoubt, and settled if an operator has answered such a doubt.
-	doubted, settled bool
+	// doubted is set if a range stays closed because of errDoubt.
+	doubted bool
+	verdict verdict
 	// removals counts the batches of deleted rows that were removed here because no replica has their tombstones any more.
 	removals int
 	done     []token.Range
@@ -327,7 +328,9 @@ func (w *filling) finishPruning(ctx context.Context, list []halfPruned) error {
 	}
 	for _, d := range list {
 		if slices.Contains(pruned, d.Range) {
-			if err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(d.Range), d.sources, w.lacking); err != nil {
+			// A source that has lost tombstones too would send the removed rows again.
+intact := slices.DeleteFunc(slices.Clone(d.sources), func(n *ring.Node) bool { return ring.Has(w.lacking, n.ID) })
+if err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(d.Range), intact, nil); err != nil {
 				return err
 			}
 		}

@@ -94,6 +94,7 @@ func newSite(t *testing.T, replicas int) *site {
 				Alive:       s.Alive, Lost: func(n *ring.Node) bool { return s.members[n.ID[0]].lost.Load() },
 				Others: func() refill.Others { return s }, Pruning: func(context.Context, *schema.Table) error { return nil },
 				Backdated:    func(context.Context, int64, schema.UUID, []byte, *row.Row) ([]int64, error) { return nil, nil },
+				ByAge:        func(*schema.Table) bool { return false },
 				NeedsConsent: func(t *schema.Table) bool { return t == s.table }, Arrivals: func(*schema.Table) refill.Arrivals { return refill.Arrivals{} },
 			}
 		}

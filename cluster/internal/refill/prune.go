@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/missed"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -36,20 +37,20 @@ type pruning struct {
 	// witnesses are the other replicas that have lost nothing, and replicas is the number of all replicas.
 	witnesses []*ring.Node
 	replicas  int
-	// byAge is set if the table purges tombstones without a repair.
-	byAge bool
-	// missed holds the missed writes of the other replicas that have lost rows.
-	missed missed.Spans
+	// graceless is set if the table has gc_grace_seconds = 0. Its owner has accepted that a replica which lacks a tombstone keeps the row.
+	graceless bool
+	// othersMissed holds the other replicas' records of missed writes, and missed adds this node's records for the current row.
+	othersMissed, missed missed.Spans
 	// Rows that the node cannot recognize have arrived until these times, in Unix milliseconds. Without a repair after keepUntil, all rows
 	// stay. Without a repair after askUntil, only an operator may have rows removed.
 	keepUntil, askUntil int64
-	// mustAsk is set once the comparison has met a row to which askUntil applies.
+	// mustAsk is set once the comparison wants to remove a doubtful row.
 	mustAsk bool
 }
 
 // prune removes the deleted rows of a range. Fetching cannot delete them if the other replicas have already purged the tombstones.
 func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
-	p := &pruning{filling: w, replicas: len(w.Placement(w.table).Replicas(r.End)), byAge: w.ByTime || w.table.Options.GCGraceSeconds == 0}
+	p := &pruning{filling: w, replicas: len(w.Placement(w.table).Replicas(r.End)), graceless: w.table.Options.GCGraceSeconds == 0}
 	if err := p.gather(ctx, sources); err != nil {
 		return nil, err
 	}
@@ -61,11 +62,13 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 		Late: func(in *answer.Partition, x *row.Row, static bool) ([]int64, error) {
 			return p.late(ctx, in, *x, static)
 		},
-		Updates: p.byAge || w.table.Counter, // a counter's cell is a sum of many updates
+		Deleting: func(at token.Token, timestamp int64) { p.mustAsk = p.mustAsk || p.doubts(p.testimony(at), timestamp) },
+		Updates:  w.ByAge(w.table) || w.table.Counter, // a counter's cell is a sum of many updates
 	}
-	// Some timestamps do not show whether a row is old or new. Such a row may be removed only if no other replica has lost rows. A new row
-	// that a quorum has acknowledged is then certain to be on another replica too, so that row is not removed.
-	rules := coordinator.Pruning{Spared: spared, Timeless: len(p.witnesses) == p.replicas-1, Begin: func() error { return p.begin(ctx) }}
+	// Some timestamps do not show whether a row is old or new. If a second replica has lost rows, such a row may be a write that a quorum has
+	// acknowledged, and only an operator may have it removed.
+	timeless := len(p.witnesses) == p.replicas-1 || !schema.IsSystem(w.table.Keyspace)
+	rules := coordinator.Pruning{Spared: spared, Timeless: timeless, Begin: func() error { return p.begin(ctx) }}
 	return w.Coordinator.Prune(ctx, w.table, request.Between(r), p.witnesses, rules)
 }
 
@@ -77,21 +80,23 @@ func (p *pruning) gather(ctx context.Context, sources []*ring.Node) (err error) 
 			return err
 		}
 	}
-	if p.askUntil = own.Untraced; p.imports.unknown == own.Unkept {
+	if p.askUntil = own.Untraced; p.imports.unknown == own.Unkept && !p.ByAge(p.table) {
 		p.keepUntil = own.Unkept
 	} else {
 		p.askUntil = max(p.askUntil, p.imports.unknown)
 	}
 	for _, n := range sources {
+		theirs, err := p.others.Arrivals(ctx, n, p.table)
+		if err != nil {
+			return err
+		}
 		// This node has fetched the rows of a replica that is no witness, but cannot read that replica's record of each row.
 		if ring.Has(p.lacking, n.ID) {
-			theirs, err := p.others.Arrivals(ctx, n, p.table)
-			if err != nil {
-				return err
-			}
-			p.missed, p.askUntil = append(p.missed, theirs.Missed...), max(p.askUntil, theirs.Imported, theirs.Backdated, theirs.Untraced)
+			p.othersMissed, p.askUntil = append(p.othersMissed, theirs.Missed...), max(p.askUntil, theirs.Imported, theirs.Backdated, theirs.Untraced)
 			continue
 		}
+		// A witness may have relayed a write from another data center, and is then alone in knowing that it was not confirmed.
+		p.othersMissed = append(p.othersMissed, slices.DeleteFunc(theirs.Missed, func(s missed.Span) bool { return s.Copies > 0 })...)
 		if _, known := p.purged[n.ID]; !known {
 			if p.purged[n.ID], err = p.others.Purged(ctx, n, p.table); err != nil {
 				return err
@@ -99,8 +104,8 @@ func (p *pruning) gather(ctx context.Context, sources []*ring.Node) (err error) 
 		}
 		p.witnesses = append(p.witnesses, n)
 	}
-	// Whoever restores a node or lets tombstones go without a repair has accepted that deleted rows may return, but not that rows are lost.
-	if p.byAge || !p.NeedsConsent(p.table) {
+	// Whoever restores a node or gives tombstones no grace has accepted that deleted rows may return, but not that rows are lost.
+	if p.graceless || !p.NeedsConsent(p.table) {
 		p.keepUntil, p.askUntil = max(p.keepUntil, p.askUntil), 0
 	}
 	return nil
@@ -137,10 +142,39 @@ func (p *pruning) testimony(at token.Token) testimony {
 
 func (t testimony) lacksRepairAfter(millis int64) bool { return millis > 0 && t.repaired <= millis }
 
+// spread returns the time in Unix milliseconds before which all writes have reached the witnesses by a repair.
+func (p *pruning) spread(t testimony) int64 {
+	return t.repaired - autorepair.Slack(p.table).Milliseconds()
+}
+
+// restsOnAge reports whether rows may count as deleted although no repair has shown them to the witnesses.
+func (p *pruning) restsOnAge(t testimony) bool { return p.graceless || t.before/1000 > p.spread(t) }
+
+// isMissed reports whether all witnesses were missing writes with a timestamp.
+func (p *pruning) isMissed(t testimony, timestamp int64) bool {
+	return p.restsOnAge(t) && p.missed.Covers(timestamp, t.silent, p.spread(t))
+}
+
+// doubts reports whether data that the witnesses lack may never have reached them. The node's own tables do not wait for an operator
+// because of a write that is merely unconfirmed.
+func (p *pruning) doubts(t testimony, timestamp int64) bool {
+	// No replica watches a write that two have acknowledged.
+	unconfirmed := t.silent > 1 && (p.restsOnAge(t) || timestamp >= row.Timeless) || p.restsOnAge(t) && p.missed.Doubts(timestamp, p.spread(t))
+	return t.lacksRepairAfter(p.askUntil) || p.isMissed(t, timestamp) || unconfirmed && !schema.IsSystem(p.table.Keyspace)
+}
+
+// keeps reports whether doubtful data stay.
+func (p *pruning) keeps(t testimony, timestamp int64) bool {
+	if p.verdict == keepRows {
+		return p.doubts(t, timestamp)
+	}
+	return p.isMissed(t, timestamp) && (p.graceless || !p.NeedsConsent(p.table))
+}
+
 // late implements answer.Spared.Late.
 func (p *pruning) late(ctx context.Context, in *answer.Partition, r row.Row, static bool) ([]int64, error) {
 	t := p.testimony(in.Token)
-	p.mustAsk = p.mustAsk || t.lacksRepairAfter(p.askUntil)
+
 	if static {
 		r.Clustering = nil
 	}
@@ -148,12 +182,15 @@ func (p *pruning) late(ctx context.Context, in *answer.Partition, r row.Row, sta
 	if err != nil {
 		return nil, err
 	}
-	spread := t.repaired - autorepair.Slack(p.table).Milliseconds()
-	if p.byAge {
-		spans := slices.Concat(p.missed, p.Arrivals(p.table).Missed) // reports keep coming during a long comparison
-		late = append(late, slices.DeleteFunc(appendTimestamps(nil, &r), func(at int64) bool { return !spans.Covers(at, t.silent, spread) })...)
+	if p.restsOnAge(t) {
+		p.missed = slices.Concat(p.othersMissed, p.Arrivals(p.table).Missed) // reports keep coming during a long comparison
 	}
-	imported, err := p.imports.timestamps(spread*1000, in.Key, r.Clustering, static)
+	for _, at := range appendTimestamps(nil, &r) {
+		if p.keeps(t, at) {
+			late = append(late, at)
+		}
+	}
+	imported, err := p.imports.timestamps(p.spread(t)*1000, in.Key, r.Clustering, static)
 	return slices.Sorted(slices.Values(append(late, imported...))), err
 }
 
@@ -173,7 +210,7 @@ func (p *pruning) begin(ctx context.Context) error {
 	switch {
 	case p.Arrivals(p.table).Imported != p.imports.last:
 		return errNewImport
-	case p.mustAsk && !p.settled:
+	case p.mustAsk && p.verdict == undecided:
 		return errDoubt
 	case p.removals == 0:
 		if err := p.Pruning(ctx, p.table); err != nil {

@@ -140,6 +140,9 @@ func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 		return nil
 	}
 	if p := r.opts.Placement(ms[0].Table); p == nil || ring.Has(p.Writers(ms[0].Token), r.opts.Host) {
+		if r.opts.Hinted != nil {
+			r.opts.Hinted(ms)
+		}
 		return r.ApplyDecided(stuck.Hint, ms)
 	}
 	// This node is no longer a replica of the partition. It stores the hint as a batch, which is replayed to the current replicas and

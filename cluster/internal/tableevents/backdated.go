@@ -61,5 +61,5 @@ func (g *Log) HasBackdatedOn(theirs Records, t *schema.Table, r token.Range) boo
 		return false
 	}
 	oldest, newest := theirs.ledger(table).Times(table, token.Union(g.Partitioner, r))
-	return (g.ByTime || t.Options.GCGraceSeconds == 0 || !newest.IsZero()) && last >= oldest.UnixMilli()
+	return (g.PurgesByAge(t) || !newest.IsZero()) && last >= oldest.UnixMilli()
 }

@@ -261,6 +261,9 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error 
 	return g.store(repaired, table, b)
 }
 
+// PurgesByAge reports whether a table's tombstones are purged without a repair.
+func (g *Log) PurgesByAge(t *schema.Table) bool { return g.ByTime || t.Options.GCGraceSeconds == 0 }
+
 // repairedBefore returns a cutoff time in Unix seconds, given the time of a token's last repair. The token's tombstones may have been
 // purged if they are older than the cutoff. Every write from before the cutoff has reached all replicas, or is no longer expected to reach
 // them.
@@ -269,7 +272,7 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error 
 // gc_grace_seconds if it is longer.
 func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Duration) int64 {
 	at := max(repaired.Add(-autorepair.Slack(t)).Unix(), 0)
-	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.ByTime || grace == 0 {
+	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.PurgesByAge(t) {
 		at = max(at, g.Clock.Trusted().Add(-max(grace, least)).Unix())
 	}
 	return at

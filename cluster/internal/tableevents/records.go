@@ -58,6 +58,9 @@ const (
 	Untraced Kind = "untraced"
 	// missedWrites is the kind that says which writes other replicas have missed, as the JSON of a missed.Spans.
 	missedWrites Kind = "missed writes"
+	// unconfirmed is the kind that says which writes await their coordinator's confirmation, as the JSON of a missed.Spans. In place of a
+	// table id, the record has a hash of the coordinator's address.
+	unconfirmed Kind = "unconfirmed writes"
 	// repaired is the kind that holds a table's repairs, as the JSON of a []autorepair.Repaired.
 	repaired Kind = "repaired"
 	// pinned is the kind that says which tombstones of a table wait for a further repair, as the JSON of a []autorepair.Pin.

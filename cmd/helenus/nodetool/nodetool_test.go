@@ -175,6 +175,7 @@ func TestAsked(t *testing.T) {
 		{"compact --user-defined x-Data.db", `compact {"user_defined":true,"files":["x-Data.db"]}`},
 		{"compact -st 1 -et 5 ks", `compact {"keyspace":"ks","start_token":"1","end_token":"5"}`},
 		{"scrub -j 2 -ns ks", `scrub {"keyspace":"ks","kind":"","jobs":2,"no_snapshot":true}`},
+		{"scrub --keep-doubtful ks", `scrub {"keyspace":"ks","kind":"","keep_doubtful":true}`},
 		{"upgradesstables -a", `upgradesstables {"kind":"","all":true}`},
 		{"garbagecollect -g CELL ks", `garbagecollect {"keyspace":"ks","kind":"","cells":true}`},
 		{"verify -f -e ks", `verify {"keyspace":"ks","extended":true}`},

@@ -111,6 +111,7 @@ var verbs = joined(offeredVerbs(), tuningVerbs, maintenanceVerbs, authCacheVerbs
 		{names: []string{"-ns", "--no-snapshot"}, help: "Make no snapshot of the tables first"},
 		{names: []string{"-r", "--reinsert-overflowed-ttl"}, absent: "only Cassandra before 3.11.2 wrote such rows: scrub them with Cassandra"},
 		{names: []string{"-s", "--skip-corrupted"}, help: "Skip corrupted partitions even when scrubbing counter tables"},
+		{names: []string{"--keep-doubtful"}, help: "Keep the rows of which nodetool status says that they may have been deleted"},
 	}},
 	admin.UpgradeSSTablesVerb.Name: {
 		summary: "Rewrite sstables (for the requested tables) that are not on the current version (thus upgrading them to said current version)",
@@ -274,7 +275,7 @@ func scrub(ctx context.Context, c *call) error {
 		return err
 	}
 	return act(ctx, c, admin.ScrubVerb, admin.RewriteArguments{Names: c.names(), Rewrite: admin.Rewrite{
-		Jobs: int(n), NoValidate: c.has("-n"), NoSnapshot: c.has("-ns"), SkipCorrupted: c.has("-s"),
+		Jobs: int(n), NoValidate: c.has("-n"), NoSnapshot: c.has("-ns"), SkipCorrupted: c.has("-s"), KeepDoubtful: c.has("--keep-doubtful"),
 	}})
 }
 

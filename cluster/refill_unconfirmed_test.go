@@ -1,0 +1,255 @@
+package cluster
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/clock"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// mishap is the story of one write . At its end, the replicas that have acknowledged the write lose tombstones.
+type mishap struct {
+	// waits is set if the table has the default settings, and otherwise "timeout" chooses as for newByAge.
+	waits, timeout bool
+
+	// copies is how many replicas the client waits for. If "missed" is set, the others do not get the write.
+	copies int
+	missed bool
+	// byHolder is set if a replica that acknowledges the write is also its coordinator.
+	byHolder  bool
+	timestamp int64 // 0 for the current time
+	// crash names who crashes, and crashAfter is the time since the acknowledgement.
+	crash             string
+	crashAfter        time.Duration
+	repaired, deleted bool
+}
+
+// TestLossNeverGuesses checks that a damaged replica ends with the right row or asks the operator, and that it asks only with a reason.
+func TestLossNeverGuesses(t *testing.T) {
+	t.Parallel()
+	for seed := range harness.Seeds(t, harness.ByTier(2, 16, 100)) {
+		r := harness.Rand(seed)
+		oneIn := func(n int) bool { return r.IntN(n) == 0 }
+		x := mishap{
+			timeout: oneIn(2), copies: 1 + r.IntN(4)/3, missed: !oneIn(3), byHolder: oneIn(2), repaired: oneIn(5), deleted: oneIn(2),
+			timestamp: []int64{0, 0, 1000, row.Timeless + 1}[r.IntN(4)], crash: []string{"", "coordinator", "coordinator", "holder"}[r.IntN(4)],
+			crashAfter: []time.Duration{0, 0, 1500 * time.Millisecond, 3 * time.Second, time.Minute}[r.IntN(5)],
+		}
+		x.waits = oneIn(4)
+		harness.Bubble(t, func(t *testing.T) {
+			if !x.waits {
+				x.run(newByAge(t, seed, x.timeout))
+				return
+			}
+			m := newMonthsWith(t, seed, func(o *Options) { o.Peers.Hints.Disabled = true })
+			m.repair(admin.RepairOptions{Full: true}, "successfully")
+			m.jump(day)
+			x.run(m)
+		})
+	}
+}
+
+func (x mishap) run(m *months) {
+	// The nodes are created anew when they restart, and only their ids stay.
+	first := slices.Clone(m.nodes)
+	holders := func() []*Node { return sliceutil.Map(first[:x.copies], m.current) }
+	witnesses := func() []*Node { return sliceutil.Map(first[x.copies:], m.current) }
+	at := x.write(m, holders(), witnesses())
+	if m.jump(day); x.repaired {
+		m.without(m.nodes, func() {}) // the witnesses take writes again
+		m.repair(admin.RepairOptions{Full: true}, "successfully")
+	}
+	if x.deleted {
+		var b request.Builder
+		b.Reset(m.table, keyOf(0), token.Murmur3{}.Token(keyOf(0)))
+		b.DeletePartition(row.Deletion{Timestamp: at + 1, Local: m.now().Unix()})
+		for _, n := range witnesses() {
+			m.must(n.replica.Apply([]request.Mutation{b.Mutation()}))
+		}
+	}
+	m.jump(11 * day)
+	m.compact(witnesses()...)
+	damaged := m.loseTombstones(holders()...)
+	asked := m.answer(!x.deleted, damaged...)
+	if untroubled := x.repaired || !x.missed && (x.crash == "" || x.crashAfter > 2*time.Second); asked && untroubled && x.copies == 1 {
+		m.t.Errorf("%+v: the node asks without a reason", x)
+	}
+	excused := x.deleted && !x.waits && !x.timeout && x.missed && !x.repaired // the operator has shortened the grace
+	for _, n := range damaged {
+		if has := m.values(n)[0] == 7; has == x.deleted && !excused {
+			m.t.Errorf("%+v: the node has the row: %t, and has asked: %t", x, has, asked)
+		}
+	}
+}
+
+// write sets the key 0 to 7, lets a node crash, and returns the timestamp.
+func (x mishap) write(m *months, holders, witnesses []*Node) int64 {
+	through, at := witnesses[0], cmp.Or(x.timestamp, m.timestamp())
+	if x.byHolder {
+		through = holders[0]
+	}
+	if x.missed {
+		ignoreWrites(witnesses...)
+		defer refuseWrites(witnesses[0], m.table)()
+	}
+	m.must(through.Proxy.Write(m.t.Context(), m.cell(0, 7, at), cql.WriteSimple, []cql.Consistency{cql.One, cql.Quorum}[x.copies-1]))
+	if !x.missed {
+		harness.Await(m.t, "all replicas have the row", func() bool { return all(m.nodes, func(n *Node) bool { return m.values(n)[0] == 7 }) })
+	}
+	<-time.After(x.crashAfter)
+	if n := map[string]*Node{"coordinator": through, "holder": holders[0]}[x.crash]; n != nil {
+		m.resume(n, m.stop(n))
+		m.awaitUp()
+	}
+	<-time.After(time.Minute)
+	return at
+}
+
+// current returns the running node that has the id of n.
+func (m *months) current(n *Node) *Node {
+	return sliceutil.Find(m.nodes, func(x *Node) bool { return x.self.ID == n.self.ID })
+}
+
+// refuseWrites makes a node fail the writes to a table, even those that it coordinates.
+func refuseWrites(n *Node, t *schema.Table) (undo func()) {
+	set := func(arriving func([]request.Mutation) error) {
+		hooks := n.engineHooks(n.engine)
+		hooks.Arriving = arriving
+		n.engine.SetHooks(hooks)
+	}
+	set(func(ms []request.Mutation) error {
+		if ms[0].Table.ID == t.ID {
+			return errors.New("the test refuses the write")
+		}
+		return nil
+	})
+	return func() { set(n.Refills.arriving) }
+}
+
+// TestQuorumWriteIsNotWatched checks that the crash of a coordinator casts no doubt on a write that two replicas have acknowledged.
+func TestQuorumWriteIsNotWatched(t *testing.T) {
+	t.Parallel()
+	eachPurgeByAge(t, func(m *months) {
+		m.must(m.nodes[0].Proxy.Write(m.t.Context(), m.cell(0, 7, m.timestamp()), cql.WriteSimple, cql.Quorum))
+		for _, n := range m.nodes {
+			if got := n.events.Records().Unconfirmed(); len(got) > 0 {
+				m.t.Errorf("a replica watches %v", got)
+			}
+		}
+	})
+}
+
+// TestOlderCoordinator has a write come from a node that neither reports nor confirms.
+func TestOlderCoordinator(t *testing.T) {
+	t.Parallel()
+	eachPurgeByAge(t, func(m *months) {
+		older, n := m.nodes[0], m.nodes[2]
+		older.net.Handle(messaging.Confirm, func(*messaging.Request, func([]byte, error)) {})
+		write := messaging.Message{Verb: messaging.Write, Body: request.EncodeMutations(nil, m.cell(0, 7, m.timestamp())), Timeout: time.Second}
+		_, err := older.Refills.missed.call(n.self.Internode, write)
+		m.must(err)
+		<-time.After(time.Minute)
+		m.purgeOn(1, m.nodes[:2]...)
+		n = m.loseTombstones(n)[0]
+		m.answer(true, n)
+		m.expectKept(n, 0, 1)
+	})
+}
+
+// TestHintIsDoubted has one replica get the hint of a write about which it has no report.
+func TestHintIsDoubted(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newMonthsWith(t, 1, func(o *Options) { o.PurgeByTime = true })
+		n := m.nodes[2]
+		hint := request.EncodeMutations(make([]byte, 8), m.cell(0, 7, m.timestamp()))
+		_, err := m.nodes[0].Refills.missed.call(n.self.Internode, messaging.Message{Verb: messaging.SiftedHint, Body: hint, Timeout: time.Second})
+		m.must(err)
+		m.purgeOn(1, m.nodes[:2]...)
+		n = m.loseTombstones(n)[0]
+		m.answer(true, n)
+		m.expectKept(n, 0, 1)
+	})
+}
+
+// asOlderVersion leaves a stopped node's clock as an older version does.
+func (m *months) asOlderVersion(disk vfs.FS) {
+	b, err := json.Marshal(clock.Past{Own: m.now().UnixMicro(), Count: m.now().UnixMicro()})
+	m.must(err, vfs.ReplaceFile(disk, "data/"+clock.Name, vfs.Seal(b)))
+}
+
+// TestLossAfterUpgrade gives one replica an old row without any record, as an older version does.
+func TestLossAfterUpgrade(t *testing.T) {
+	t.Parallel()
+	test := func(m *months) {
+		n := m.nodes[2]
+		m.repair(admin.RepairOptions{Full: true}, "successfully")
+		m.jump(day)
+		_, err := n.engine.ApplyDecided(m.cell(0, 7, 1000))
+		m.must(err)
+		disk := m.stop(n)
+		m.asOlderVersion(disk)
+		n = m.loseTombstones(m.resume(n, disk))[0]
+		if !m.answer(true, n) {
+			m.t.Error("the node has guessed")
+		}
+		m.expectKept(n, 0, 1)
+	}
+	eachPurgeByAge(t, test)
+	harness.Bubble(t, func(t *testing.T) { test(newMonths(t, 1)) })
+}
+
+// TestCopyFromBeforeUpgrade checks that a repair ends the doubt about an older version's rows, even for a copy of that version's folder.
+func TestCopyFromBeforeUpgrade(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newMonths(t, 1)
+		n := m.nodes[2]
+		m.put(0, 2, 7, m.nodes...)
+		disk := m.stop(n)
+		m.asOlderVersion(disk)
+		old := disk.KillClone()
+		n = m.resume(n, disk)
+		m.awaitUp()
+		m.deleteOn(1, m.nodes...)
+		for range 2 {
+			m.jump(11 * day)
+			m.repair(admin.RepairOptions{Full: true}, "successfully")
+		}
+		m.compact(m.nodes...)
+		m.kill(n)
+		m.lose(old, refill.OldCopy)
+		m.expectKept(m.resume(n, old), 0, 1)
+	})
+}
+
+// TestUnconfirmedOutlivesLog flushes a row whose write has not ended, and then loses the commit log.
+func TestUnconfirmedOutlivesLog(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newByAge(t, 1, false)
+		n := m.nodes[2]
+		ignoreWrites(m.nodes[:2]...)
+		m.must(n.Proxy.Write(m.t.Context(), m.cell(0, 7, 1000), cql.WriteSimple, cql.One))
+		m.files(n)
+		<-time.After(100 * time.Millisecond)
+		n = m.loseLog(n)
+		m.answer(true, n)
+		m.expectKept(n, 0, 1)
+	})
+}
