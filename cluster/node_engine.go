@@ -113,7 +113,8 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 
 func (n *Node) engineHooks(engine *storage.Engine) storage.Hooks {
 	hooks := n.Tables.engineHooks(engine)
-	hooks.Arriving, hooks.Pin, hooks.Delayed = n.Refills.arriving, n.Repairs.pin, n.Repairs.delayed
+	hooks.Arriving = n.Refills.arriving
+	hooks.Pin, hooks.Delayed = n.Repairs.pin, n.Repairs.delayed
 	return hooks
 }
 

@@ -113,6 +113,9 @@ func (x mishap) write(m *months, holders, witnesses []*Node) int64 {
 	}
 	<-time.After(x.crashAfter)
 	if n := map[string]*Node{"coordinator": through, "holder": holders[0]}[x.crash]; n != nil {
+		if n == witnesses[0] { // it stands for a coordinator that is no replica, and so has no record of the write
+			m.must(n.events.ForgetUnconfirmed())
+		}
 		m.resume(n, m.stop(n))
 		m.awaitUp()
 	}

@@ -53,6 +53,8 @@ var repairBugs = []bug{
 	{"repaired: the operator cannot keep rows", pruning, "p.verdict == keepRows", "p.verdict > keepRows", nodes, mishaps},
 	{"repaired: an older version's rows count as spread", "cluster/node_engine.go", "last != nil && !n.clock.Previous().Watched", "false", nodes, "TestLossAfterUpgrade"},
 	{"repaired: an old copy's rows count as new", watching, "min(mw.clock.Previous()", "max(mw.clock.Previous()", nodes, "TestCopyFromBeforeUpgrade"},
+	{"repaired: a lone conditional write is not watched", coordinator + "round.go", "w.watchHere(ms)", "_ = ms", "./cluster/internal/agetest", "TestLoneWritesSurviveLoss"},
+	{"repaired: a transaction reports no miss", "cluster/internal/transaction/run.go", "x.c.Misses().Commit(p.change, n); ", "", "./cluster/internal/agetest", "TestTransactionSurvivesLoss"},
 	{"repaired: a hint counts as spread", watching, "mw.reporter.Doubt(mw.self.ID, ms)", "", nodes, "TestHintIsDoubted"},
 	{"repaired: unconfirmed writes are only in the commit log", "cluster/tables_snapshots.go", "ops.refills.missed.flushed(t)", "", nodes, "TestUnconfirmedOutlivesLog"},
 	{"repaired: backdated partitions are not compared", "cluster/repair_changes.go", "since, c.backdatedIn(t, all)", "since, nil", nodes, months},

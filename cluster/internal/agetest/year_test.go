@@ -1,4 +1,5 @@
-// Package agetest checks that whole nodes neither grow with their past nor work while they are idle.
+// Package agetest checks that whole nodes neither grow with their past nor work while they are idle, and that lost files cost them no
+// other rows.
 package agetest
 
 import (

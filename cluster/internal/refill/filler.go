@@ -329,8 +329,8 @@ func (w *filling) finishPruning(ctx context.Context, list []halfPruned) error {
 	for _, d := range list {
 		if slices.Contains(pruned, d.Range) {
 			// A source that has lost tombstones too would send the removed rows again.
-intact := slices.DeleteFunc(slices.Clone(d.sources), func(n *ring.Node) bool { return ring.Has(w.lacking, n.ID) })
-if err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(d.Range), intact, nil); err != nil {
+			intact := slices.DeleteFunc(slices.Clone(d.sources), func(n *ring.Node) bool { return ring.Has(w.lacking, n.ID) })
+			if err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(d.Range), intact, nil); err != nil {
 				return err
 			}
 		}
