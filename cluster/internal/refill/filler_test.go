@@ -231,7 +231,7 @@ func TestPurgedRowsGo(t *testing.T) {
 }
 
 // TestTimelessRowsGo has a purged row whose timestamp is no time. It must be told from a write that is on its way to the
-// other replicas, and from one that a replica has lost. A row from after the repair stays, although no other replica has it.
+// other replicas. If a second replica may have lost it, the operator decides. A row from after the repair stays in any case.
 func TestTimelessRowsGo(t *testing.T) {
 	for lost, want := range map[bool][]uint32{false: {2, 3}, true: {1, 2, 3}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -245,7 +245,10 @@ func TestTimelessRowsGo(t *testing.T) {
 			}
 			f := s.fill()
 			time.Sleep(time.Second)
-			s.put(2, 3e12, 1)
+			if s.put(2, 3e12, 1); lost {
+				s.expect(f, "--keep-doubtful", want...)
+				f.Settle(s.table.ID, true)
+			}
 			s.expect(f, "", want...)
 		})
 	}
