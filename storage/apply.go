@@ -103,8 +103,8 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 	if !e.taking.Load() {
 		return Commit{}, false, e.notTaking()
 	}
-	if p := e.throttle.pressure.Load(); p != nil {
-		if err := e.throttle.admit(p, ms); err != nil && !e.opts.overridesFullDisk(err, ms) {
+	if p := e.throttle.pressure.Load(); p != nil && !e.opts.isEssential(ms) {
+		if err := e.throttle.admit(p, ms); err != nil {
 			return Commit{}, false, err
 		}
 	}
@@ -153,11 +153,11 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 	} else if err == nil {
 		seq, commit, err = e.appendCaptured(noted.Logged(ms), sc, captured)
 	}
-	if err != nil && e.opts.overridesFullDisk(err, ms) {
-		// The commit log had no room, so this write has no record there. Give the write the log's next sequence number. With a lower
+	if errors.Is(err, errDiskFull) && e.opts.isEssential(ms) {
+		// The commit log had no room, so this write has no record yet. Give the write the log's next sequence number. With a lower
 		// number, the write's memtable would appear to need earlier log records, and those records could not be deleted.
 		seq, err = e.log.LastSequence()+1, nil
-		stores.At(e.opts.Essential).Current().Mem.MarkUnlogged()
+		e.postponed.add(st, ms)
 	}
 	if err == nil {
 		for i := range ms {
@@ -213,7 +213,7 @@ func (e *Engine) append(ms []request.Mutation, sc *scratch) (uint64, Commit, err
 	}
 	var tail []byte
 	sc.record, tail = request.EncodeInTwo(sc.record[:0], ms)
-	seq, commit, err := e.log.AppendLarge(sc.record, tail)
+	seq, commit, err := e.postponed.appendBehind(e.log, sc.record, tail)
 	switch {
 	case err == nil:
 	case errors.Is(err, commitlog.ErrTooLarge):

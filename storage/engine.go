@@ -74,6 +74,7 @@ type Engine struct {
 	saver     *savedcache.Saver
 	archiver  *archive.Archiver // nil without Options.Archive, and before Replay
 	throttle  writeThrottle
+	postponed postponedWrites
 	samplers  sampler.Set
 	views     viewHost
 

@@ -50,18 +50,6 @@ func (e *Engine) Flush(ctx context.Context, tables ...schema.UUID) error {
 	return ErrUnknownTable // the others are flushed
 }
 
-// flushUnlogged flushes the table Options.Essential if it has writes for which the commit log had no room.
-func (e *Engine) flushUnlogged() error {
-	st := e.tables.Get(e.opts.Essential)
-	if st == nil {
-		return nil
-	}
-	if v := st.Current(); !v.Mem.Unlogged() && !slices.ContainsFunc(v.Frozen, (*table.Memtable).Unlogged) {
-		return nil
-	}
-	return e.tables.Flush(context.Background(), []*table.Store{st})
-}
-
 // Writes returns a number that grows with each write, import and stream. It is 0 for an in-memory engine.
 func (e *Engine) Writes() uint64 {
 	if e.log == nil {

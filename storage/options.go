@@ -3,7 +3,6 @@ package storage
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -96,8 +95,8 @@ type Options struct {
 	// CDC configures change data capture; nil turns it off. If CDC.Dir is "", the changes go to cdc_raw in the engine's folder.
 	CDC   *cdc.Options
 	Feeds FeedOptions
-	// Essential is the id of a small table that accepts writes even on a full disk, because freeing space requires writing to it. If the
-	// commit log has no room, these writes are durable only after Sync or a flush.
+	// Essential is the id of a small table that accepts writes even on a full disk, because freeing space requires writing to it. It does
+	// not wait for memory either. If the commit log has no room, its writes become durable with Sync, a flush, or the next logged write.
 	Essential schema.UUID
 	// DiskLost makes the engine, at startup, give up the SSTables whose files are missing.
 	DiskLost bool
@@ -275,7 +274,7 @@ func (o *Options) latest() time.Time {
 	return o.now()
 }
 
-// overridesFullDisk reports whether a write is accepted although the disk is full, because it goes to the table Options.Essential.
-func (o *Options) overridesFullDisk(err error, ms []request.Mutation) bool {
-	return errors.Is(err, errDiskFull) && len(ms) == 1 && ms[0].Table.ID == o.Essential
+// isEssential reports whether a write goes to the table Options.Essential alone.
+func (o *Options) isEssential(ms []request.Mutation) bool {
+	return len(ms) == 1 && ms[0].Table.ID == o.Essential
 }
