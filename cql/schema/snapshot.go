@@ -349,9 +349,9 @@ func IsVirtualSystem(name string) bool { return listed(virtualSystem, name) }
 // IsOwnSystem reports whether name is a system keyspace with separate content on every node, stored or virtual.
 func IsOwnSystem(name string) bool { return isLocalSystem(name) || IsVirtualSystem(name) }
 
-// IsSystem reports whether name is one of the server's own keyspaces.
+// IsSystem reports whether name is one of the server's own keyspaces. It checks their common prefix first, because writes call it.
 func IsSystem(name string) bool {
-	return IsOwnSystem(name) || isReplicatedSystem(name)
+	return strings.HasPrefix(name, "system") && (IsOwnSystem(name) || isReplicatedSystem(name))
 }
 
 // SystemKeyspaces yields the names for which IsSystem holds.
