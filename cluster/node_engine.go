@@ -48,9 +48,11 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if err := n.install(engine, local, last); err != nil {
 		return err
 	}
-	// A full disk must not stop the start. The records then hold in memory.
+	// A full disk must not stop the start. The records then hold in memory, and the next start tries again.
 	if err := n.Refills.missed.takeOver(last != nil && !n.clock.Previous().Watched); err != nil {
 		n.opts.Log.Warn("Cannot record which writes of the last run may be only on this node", slog.Any("reason", err))
+	} else {
+		n.clock.MarkWatched()
 	}
 	return n.startWork(engine, &stats)
 }

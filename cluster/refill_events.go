@@ -49,8 +49,12 @@ func (h *peerEvents) Learn(ctx context.Context, from *ring.Node, keyspace string
 	theirs, err := h.ask(ctx, from)
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	unconfirmed := theirs.Unconfirmed()
+	for i := range unconfirmed { // their confirmation will not reach this node, so the next repair must end the doubt
+		unconfirmed[i].At = h.clock.Trusted().UnixMilli()
+	}
 	for _, t := range tablesOf(h.Schema(), keyspace) {
-		err = errors.Join(err, h.events.Inherit(theirs, t.ID, ranges), h.events.NoteMissed(t.ID, 0, theirs.Missed(t.ID)...))
+		err = errors.Join(err, h.events.Inherit(theirs, t.ID, ranges), h.events.NoteMissed(t.ID, 0, append(theirs.Missed(t.ID), unconfirmed...)...))
 	}
 	return err
 }

@@ -32,11 +32,14 @@ type missedWrites struct {
 
 func newMissedWrites(n *core) *missedWrites {
 	mw := &missedWrites{core: n, unflushed: make(chan struct{}, 1)}
+	mw.changed.Store(true) // the commit log may have records of the previous run
 	mw.reporter = missed.NewReporter(missed.Options{
 		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
 		Placement: n.placementOf, Send: mw.send,
 	})
-	mw.watch = missed.NewWatch(missed.WatchOptions{Save: mw.saveUnconfirmed, Ask: mw.askConfirmation, Store: mw.store})
+	mw.watch = missed.NewWatch(missed.WatchOptions{
+		Save: mw.saveUnconfirmed, Ask: mw.askConfirmation, Store: mw.store, Refusing: func() bool { return n.engine.WritesRefused() != nil },
+	})
 	return mw
 }
 

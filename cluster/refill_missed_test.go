@@ -179,19 +179,23 @@ func TestMissedWriteStaysDeleted(t *testing.T) {
 	})
 }
 
+// handOver moves the rows of a node to other nodes, waits out the grace, and returns a node that has the key 0.
+func (m *months) handOver(n *Node) *Node {
+	m.add()
+	m.awaitUp()
+	m.must(n.Members.Decommission(m.t.Context(), false))
+	m.kill(n)
+	m.jump(11 * day)
+	return sliceutil.Find(m.nodes, func(x *Node) bool { return m.values(x)[0] == 7 })
+}
+
 // TestMissedWriteMoves checks that the report about a write follows the row to a new replica.
 func TestMissedWriteMoves(t *testing.T) {
 	t.Parallel()
 	eachPurgeByAge(t, func(m *months) {
 		n := m.nodes[2]
 		m.without(m.nodes[:2], func() { m.writeThrough(n, 0, m.timestamp(), cql.One) })
-		m.add()
-		m.awaitUp()
-		m.must(n.Members.Decommission(m.t.Context(), false))
-		m.kill(n)
-		m.jump(11 * day)
-		holders := sliceutil.Filter(m.nodes, func(x *Node) bool { return m.values(x)[0] == 7 })
-		m.expectMissedKept(m.loseTombstones(holders[0])[0], 0, 1)
+		m.expectMissedKept(m.loseTombstones(m.handOver(n))[0], 0, 1)
 	})
 }
 
@@ -207,11 +211,13 @@ func TestMissedWriteOutlivesLog(t *testing.T) {
 	})
 }
 
-func (m *months) loseLog(n *Node) *Node {
+func (m *months) loseLog(n *Node) *Node { return m.resume(n, m.stopWithoutLog(n)) }
+
+func (m *months) stopWithoutLog(n *Node) *vfs.Mem {
 	disk := m.stop(n)
 	m.must(vfs.RemoveAll(disk, "data/commitlog"), disk.MkdirAll("data/commitlog"))
 	m.lose(disk, refill.LostLog)
-	return m.resume(n, disk)
+	return disk
 }
 
 // TestLossKeepsTimeless gives one replica a row whose timestamp is too large to be a time.

@@ -77,5 +77,6 @@ func (mw *missedWrites) takeOver(upgraded bool) (err error) {
 	if err != nil {
 		return err
 	}
-	return errors.Join(mw.events.ForgetUnconfirmed(), mw.engine.Sync())
+	// The rows may be in SSTables, so their records must outlive the commit log too.
+	return errors.Join(mw.events.ForgetUnconfirmed(), mw.engine.Flush(mw.life, eventsID))
 }

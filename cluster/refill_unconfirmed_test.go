@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"net/netip"
 	"slices"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/clock"
+	"github.com/helenusdb/helenus/cluster/internal/missed"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql"
@@ -22,7 +26,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// mishap is the story of one write . At its end, the replicas that have acknowledged the write lose tombstones.
+// mishap is the story of one write. At its end, the replicas that have acknowledged the write lose tombstones.
 type mishap struct {
 	// waits is set if the table has the default settings, and otherwise "timeout" chooses as for newByAge.
 	waits, timeout bool
@@ -157,15 +161,20 @@ func TestQuorumWriteIsNotWatched(t *testing.T) {
 	})
 }
 
+// writeAsOlder sets the key 0 to 7 on the node n alone, through a coordinator that behaves like an older version.
+func (m *months) writeAsOlder(older, n *Node) {
+	older.net.Handle(messaging.Confirm, func(*messaging.Request, func([]byte, error)) {})
+	write := messaging.Message{Verb: messaging.Write, Body: request.EncodeMutations(nil, m.cell(0, 7, m.timestamp())), Timeout: time.Second}
+	_, err := older.Refills.missed.call(n.self.Internode, write)
+	m.must(err)
+}
+
 // TestOlderCoordinator has a write come from a node that neither reports nor confirms.
 func TestOlderCoordinator(t *testing.T) {
 	t.Parallel()
 	eachPurgeByAge(t, func(m *months) {
-		older, n := m.nodes[0], m.nodes[2]
-		older.net.Handle(messaging.Confirm, func(*messaging.Request, func([]byte, error)) {})
-		write := messaging.Message{Verb: messaging.Write, Body: request.EncodeMutations(nil, m.cell(0, 7, m.timestamp())), Timeout: time.Second}
-		_, err := older.Refills.missed.call(n.self.Internode, write)
-		m.must(err)
+		n := m.nodes[2]
+		m.writeAsOlder(m.nodes[0], n)
 		<-time.After(time.Minute)
 		m.purgeOn(1, m.nodes[:2]...)
 		n = m.loseTombstones(n)[0]
@@ -196,25 +205,96 @@ func (m *months) asOlderVersion(disk vfs.FS) {
 	m.must(err, vfs.ReplaceFile(disk, "data/"+clock.Name, vfs.Seal(b)))
 }
 
-// TestLossAfterUpgrade gives one replica an old row without any record, as an older version does.
+// TestLossAfterUpgrade gives one replica an old row without any record, as an older version does. The first start of the new version may
+// fail to record its doubt, or may lose its commit log.
 func TestLossAfterUpgrade(t *testing.T) {
 	t.Parallel()
-	test := func(m *months) {
-		n := m.nodes[2]
-		m.repair(admin.RepairOptions{Full: true}, "successfully")
-		m.jump(day)
-		_, err := n.engine.ApplyDecided(m.cell(0, 7, 1000))
-		m.must(err)
-		disk := m.stop(n)
-		m.asOlderVersion(disk)
-		n = m.loseTombstones(m.resume(n, disk))[0]
-		if !m.answer(true, n) {
-			m.t.Error("the node has guessed")
+	for name, firstStart := range map[string]func(*months, *Node, *vfs.Mem) *vfs.Mem{
+		"untroubled": func(_ *months, _ *Node, disk *vfs.Mem) *vfs.Mem { return disk },
+		"full disk":  (*months).runWithoutRoom, "failed start": (*months).failToStart,
+		"lost log": func(m *months, n *Node, disk *vfs.Mem) *vfs.Mem {
+			n = m.resume(n, disk)
+			<-time.After(10 * time.Second)
+			return m.stopWithoutLog(n)
+		},
+	} {
+		test := func(m *months) {
+			n := m.nodes[2]
+			m.repair(admin.RepairOptions{Full: true}, "successfully")
+			m.jump(day)
+			_, err := n.engine.ApplyDecided(m.cell(0, 7, 1000))
+			m.must(err, n.engine.Flush(m.t.Context()))
+			disk := m.stop(n)
+			m.asOlderVersion(disk)
+			n = m.loseTombstones(m.resume(n, firstStart(m, n, disk)))[0]
+			if !m.answer(true, n) {
+				m.t.Error("the node has guessed")
+			}
+			m.expectKept(n, 0, 1)
 		}
-		m.expectKept(n, 0, 1)
+		t.Run(name, func(t *testing.T) {
+			eachPurgeByAge(t, test)
+			harness.Bubble(t, func(t *testing.T) { test(newMonths(t, 1)) })
+		})
 	}
-	eachPurgeByAge(t, test)
-	harness.Bubble(t, func(t *testing.T) { test(newMonths(t, 1)) })
+}
+
+// startFaulty starts a stopped node on a disk whose operations the hook can fail.
+func (m *months) startFaulty(n *Node, disk *vfs.Mem, hook func(op vfs.Op, name string) error) (*Node, error) {
+	adjust := m.adjust
+	defer func() { m.adjust = adjust }()
+	m.adjust = func(o *Options) {
+		adjust(o)
+		o.FS = &vfs.Faulty{FS: o.FS, Hook: hook}
+	}
+	return m.start(m.t.Context(), n.self.Internode, disk)
+}
+
+// runWithoutRoom runs a stopped node for a while with room for small files, but not for a commit log or an SSTable.
+func (m *months) runWithoutRoom(n *Node, disk *vfs.Mem) *vfs.Mem {
+	n, err := m.startFaulty(n, disk, func(op vfs.Op, name string) error {
+		if op == vfs.OpReserve && strings.Contains(name, "/commitlog/") || op == vfs.OpCreate && strings.Contains(name, "-Data.db") {
+			return syscall.ENOSPC
+		}
+		return nil
+	})
+	m.must(err)
+	<-time.After(10 * time.Second)
+	return m.kill(n)
+}
+
+// failToStart lets a start fail when the node reads its table events.
+func (m *months) failToStart(n *Node, disk *vfs.Mem) *vfs.Mem {
+	_, err := m.startFaulty(n, disk, func(op vfs.Op, name string) error {
+		if op == vfs.OpRead && strings.Contains(name, "/system/local-") && strings.HasSuffix(name, "-Data.db") {
+			return syscall.ENOMEM
+		}
+		return nil
+	})
+	if !errors.Is(err, syscall.ENOMEM) {
+		m.t.Fatalf("the start has ended with %v", err)
+	}
+	return disk
+}
+
+// TestRefusedWritesAreNotLogged sends lone writes to a node with a full disk for ten minutes. Their records must not use up its last room.
+func TestRefusedWritesAreNotLogged(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newByAge(t, 1, false)
+		n := m.nodes[2]
+		m.fill(n)
+		before := n.engine.Writes()
+		for range 600 {
+			m.must(m.nodes[0].Proxy.Write(m.t.Context(), m.cell(0, 7, m.timestamp()), cql.WriteSimple, cql.One))
+			<-time.After(time.Second)
+		}
+		if records := n.engine.Writes() - before; records > 20 {
+			t.Errorf("the node has logged %d records", records)
+		}
+		m.machines[n.self.Internode].fs.SetCapacity(0)
+		harness.Await(t, "all writes are confirmed", func() bool { return len(n.events.Records().Unconfirmed()) == 0 })
+	})
 }
 
 // TestCopyFromBeforeUpgrade checks that a repair ends the doubt about an older version's rows, even for a copy of that version's folder.
@@ -252,6 +332,35 @@ func TestUnconfirmedOutlivesLog(t *testing.T) {
 		m.files(n)
 		<-time.After(100 * time.Millisecond)
 		n = m.loseLog(n)
+		m.answer(true, n)
+		m.expectKept(n, 0, 1)
+	})
+}
+
+// TestDoubtOutlivesRestartAndLog flushes a doubtful row only after a restart, and then loses the commit log.
+func TestDoubtOutlivesRestartAndLog(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newByAge(t, 1, false)
+		n := m.nodes[2]
+		m.writeAsOlder(m.nodes[0], n)
+		<-time.After(time.Minute)
+		n = m.resume(n, m.stop(n))
+		m.files(n)
+		<-time.After(time.Minute)
+		n = m.loseLog(n)
+		m.answer(true, n)
+		m.expectKept(n, 0, 1)
+	})
+}
+
+// TestUnconfirmedWriteMoves moves a row to a new replica while its only replica still awaits the confirmation.
+func TestUnconfirmedWriteMoves(t *testing.T) {
+	t.Parallel()
+	eachPurgeByAge(t, func(m *months) {
+		n, at := m.nodes[2], m.timestamp()
+		m.must(n.events.SaveUnconfirmed(netip.AddrPort{}, missed.Spans{{From: at, To: at}}), n.replica.Apply(m.cell(0, 7, at)))
+		n = m.loseTombstones(m.handOver(n))[0]
 		m.answer(true, n)
 		m.expectKept(n, 0, 1)
 	})

@@ -63,6 +63,7 @@ type Clock struct {
 	// pastEnd is the time at which the node's previous run ended.
 	pastEnd  int64
 	previous Past
+	watched  bool // set by MarkWatched
 	born     time.Time
 	// This is the total time that the machine has spent suspended, as of the last check of the clock.
 	slept int64

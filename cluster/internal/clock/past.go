@@ -36,8 +36,8 @@ type Past struct {
 	Jumped int64 `json:"jumped,omitempty"`
 	// Stopped is true if the node shut down cleanly. The clock was then not used after this save.
 	Stopped bool `json:"stopped,omitempty"`
-	// Watched is set by each version that watches lone writes (see package missed). It is in this file because an older version rewrites
-	// the file without it, so that a downgrade is noticed too.
+	// Watched is set once the node has a record of all its lone writes (see package missed). It is in this file because an older version
+	// rewrites the file without it, so that a downgrade is noticed too.
 	Watched bool `json:"watched,omitempty"`
 }
 
@@ -51,6 +51,13 @@ func (p Past) End() int64 {
 
 // Previous returns what the node's previous run has saved.
 func (c *Clock) Previous() Past { return c.previous }
+
+// MarkWatched sets Past.Watched from the next save on.
+func (c *Clock) MarkWatched() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.watched = true
+}
 
 // ReadPast reads the saved state of the clock from a node's folder. It returns the zero value if the file does not exist, and the zero
 // value with an error if the file is damaged.
@@ -110,7 +117,7 @@ func (c *Clock) past() Past {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r, now := c.lookLocked()
-	p := Past{Own: r.own, Count: max(r.count, c.count.Load()), Watched: true}
+	p := Past{Own: r.own, Count: max(r.count, c.count.Load()), Watched: c.previous.Watched || c.watched}
 	if r.step() > 0 {
 		p.Jump, p.Jumped = r.step(), r.own-(c.uptimeLocked(now)-c.changed)
 	}

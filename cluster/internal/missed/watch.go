@@ -38,6 +38,8 @@ type WatchOptions struct {
 	Ask func(coordinator netip.AddrPort, round uint64) (Confirmation, error)
 	// Store records a report on this replica.
 	Store func(Report) error
+	// Refusing reports whether the replica refuses all writes, as it does on a full disk.
+	Refusing func() bool
 }
 
 // Watch is the replica's side. It is safe for concurrent use.
@@ -138,7 +140,11 @@ func (w *Watch) save(coordinator netip.AddrPort, list ...*window) error {
 // follow settles the windows of a coordinator until none are left.
 func (w *Watch) follow(coordinator netip.AddrPort, ws *windows) {
 	for last := false; !last; {
-		last = backoff.Sleep(w.life, confirmEvery) != nil
+		// Refused writes stay in one window, because the records of new windows would use up the last room on the disk.
+		refusing := w.opts.Refusing()
+		if last = backoff.Sleep(w.life, confirmEvery) != nil; refusing && !last {
+			continue
+		}
 		w.mu.Lock()
 		if ws.closed == nil {
 			ws.open, ws.closed = nil, ws.open

@@ -20,6 +20,7 @@ func TestWatchSavesSeldom(t *testing.T) {
 			var saved Spans
 			saves, r := int64(0), NewReporter(Options{})
 			w := NewWatch(WatchOptions{
+				Refusing: func() bool { return false },
 				Save: func(_ netip.AddrPort, s Spans) error {
 					saved, saves = s, saves+1
 					return nil
