@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
@@ -17,7 +18,7 @@ func (n *core) noteBareJoin() error {
 	}
 	for name := range n.Schema().Keyspaces.Keys() {
 		if !schema.IsSystem(name) {
-			return n.events.Note(tableevents.JoinedBare, n.events.Mark(), schema.UUID{})
+			return errors.Join(n.events.Note(tableevents.JoinedBare, n.events.Mark(), schema.UUID{}), n.engine.FlushEssential(n.life))
 		}
 	}
 	return nil

@@ -29,13 +29,17 @@ type refillService struct {
 	members  *membership
 	salvager *salvager
 	missed   *missedWrites
+	evidence *evidenceFlusher
 	// These are set before the engine counts as open.
 	filler    *refill.Filler
 	backdated *backdated.Log
 }
 
 func newRefillService(n *core, members *membership) *refillService {
-	return &refillService{core: n, members: members, missed: newMissedWrites(n), salvager: &salvager{core: n, found: make(chan struct{}, 1)}}
+	evidence := newEvidenceFlusher(n)
+	return &refillService{
+		core: n, members: members, evidence: evidence, missed: newMissedWrites(n, evidence), salvager: &salvager{core: n, found: make(chan struct{}, 1)},
+	}
 }
 
 // newFiller creates the refill.Filler, which fetches the rows that this node has lost.
@@ -145,7 +149,7 @@ var paxosID = schema.TableID("system", "paxos")
 // startRefills begins to replace damaged SSTables and to fetch lost rows.
 func (rf *refillService) startRefills() {
 	if rf.opts.Storage.DiskLost {
-		if err := rf.events.NoteBackdatedLost(); err != nil {
+		if err := rf.noteLostRecords(rf.backdated.Table); err != nil {
 			rf.opts.Log.Warn("Cannot record that the lost disk may have held records of backdated writes", slog.Any("reason", err))
 		}
 	}
@@ -160,7 +164,7 @@ func (rf *refillService) startRefills() {
 	}
 	rf.background.Go(rf.keepPaxosSmall)
 	if rf.engine.HasFiles() {
-		rf.background.Go(rf.missed.keepFlushed)
+		rf.background.Go(rf.evidence.run)
 	}
 	// Fetch the other nodes' records of truncations, drops and repairs. A node that was down needs the repair times to replay its batch
 	// log, and a new node needs the truncations.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"log/slog"
 	"time"
 
@@ -44,14 +45,16 @@ func (rf *refillService) arriving(ms []request.Mutation) error {
 
 // noteLostRecords is called for each table that has lost rows. Two local tables hold the records of late arrivals, which no other node
 // can give back.
-func (rf *refillService) noteLostRecords(t *schema.Table) error {
+func (rf *refillService) noteLostRecords(t *schema.Table) (err error) {
 	switch t.ID {
 	case eventsID:
-		return rf.events.Note(tableevents.Untraced, rf.clock.Trusted().UnixMilli(), schema.UUID{})
+		err = rf.events.Note(tableevents.Untraced, rf.clock.Trusted().UnixMilli(), schema.UUID{})
 	case rf.backdated.Table.ID:
-		return rf.events.NoteBackdatedLost()
+		err = rf.events.NoteBackdatedLost()
+	default:
+		return nil
 	}
-	return nil
+	return errors.Join(err, rf.engine.FlushEssential(rf.life))
 }
 
 // sweepBackdated forgets each hour the backdated writes that repairs have spread. The function "shared" returns the ranges of a table that

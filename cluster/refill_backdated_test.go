@@ -74,7 +74,10 @@ func TestLossKeepsBackdated(t *testing.T) {
 		disk := m.stop(n)
 		m.must(disk.Remove(tombstone + sstable.CompData))
 		n = m.resume(n, disk)
-		m.awaitWhole(n)
+		// A restore counts as missed writes of all timestamps, so it alone casts doubt on the deleted row.
+		if asked := m.answer(false, n); asked != strings.HasSuffix(m.t.Name(), "commit_log") {
+			m.t.Errorf("the node has asked: %t", asked)
+		}
 		if got := m.values(n); !slices.Equal(got[:backdatedKeys], slices.Repeat([]int64{7}, backdatedKeys)) || got[backdatedKeys] == 1 {
 			m.t.Errorf("the values are %v, want 7 for each key but the deleted last one", got)
 		}
@@ -111,6 +114,17 @@ func TestMoveSpreadsBackdated(t *testing.T) {
 		m.add()
 		m.awaitUp()
 		m.must(n.Members.Decommission(m.t.Context(), false))
+		m.expect(0, backdatedKeys, 7, m.nodes[:2]...)
+	})
+}
+
+// TestMoveSpreadsUnrepaired checks that a move also spreads the imported rows of a table that has had no repair.
+func TestMoveSpreadsUnrepaired(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newMonths(t, 1)
+		backdaters["import"](m, m.nodes[2])()
+		m.handOver(m.nodes[2])
 		m.expect(0, backdatedKeys, 7, m.nodes[:2]...)
 	})
 }

@@ -3,11 +3,9 @@ package cluster
 import (
 	"encoding/json"
 	"errors"
-	"log/slog"
 	"math"
 	"net/netip"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
@@ -15,7 +13,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/internal/wake"
 )
@@ -25,14 +22,11 @@ type missedWrites struct {
 	*core
 	reporter *missed.Reporter
 	watch    *missed.Watch
-	// changed is set if the records have changed since keepFlushed has last begun a flush.
-	changed   atomic.Bool
-	unflushed chan struct{} // capacity 1
+	evidence *evidenceFlusher
 }
 
-func newMissedWrites(n *core) *missedWrites {
-	mw := &missedWrites{core: n, unflushed: make(chan struct{}, 1)}
-	mw.changed.Store(true) // the commit log may have records of the previous run
+func newMissedWrites(n *core, evidence *evidenceFlusher) *missedWrites {
+	mw := &missedWrites{core: n, evidence: evidence}
 	mw.reporter = missed.NewReporter(missed.Options{
 		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
 		Placement: n.placementOf, Send: mw.send,
@@ -105,9 +99,8 @@ func (mw *missedWrites) storeAt(millis int64, r missed.Report) error {
 	}
 	own := p.Ranges(mw.opts.Partitioner, func(replicas []*ring.Node) bool { return ring.Has(replicas, mw.self.ID) })
 	err := mw.events.NoteMissed(t.ID, mw.events.RepairedAt(t.ID, own).Add(-autorepair.Slack(t)).UnixMilli(), r.Spans...)
-	mw.changed.Store(true)
 	if mw.events.PurgesByAge(t) && slices.ContainsFunc(r.Spans, func(s missed.Span) bool { return s.Copies == 1 }) {
-		wake.Up(mw.unflushed)
+		wake.Up(mw.evidence.reported)
 	}
 	return err
 }
@@ -120,36 +113,9 @@ func (mw *missedWrites) restored(until int64) (err error) {
 	for _, t := range mw.userTables() {
 		err = errors.Join(err, mw.store(missed.Report{Table: t.ID, Spans: missed.Spans{{From: math.MinInt64, To: until, Copies: 1}}}))
 	}
-	return err
+	return errors.Join(err, mw.engine.FlushEssential(mw.life))
 }
 
 func (mw *missedWrites) userTables() []*schema.Table {
 	return sliceutil.Filter(mw.engine.Tables(), func(t *schema.Table) bool { return !schema.IsSystem(t.Keyspace) })
-}
-
-// flushed is called after each flush of a table.
-func (mw *missedWrites) flushed(t *schema.Table) {
-	if mw.changed.Load() && mw.events.PurgesByAge(t) && !schema.IsSystem(t.Keyspace) {
-		wake.Up(mw.unflushed)
-	}
-}
-
-// flushPause is the least time between two flushes of keepFlushed.
-const flushPause = 5 * time.Second
-
-// keepFlushed flushes the reports on which the only copy of a row depends. Otherwise the loss of the commit log could take the report
-// and leave the row.
-func (mw *missedWrites) keepFlushed() {
-	for {
-		select {
-		case <-mw.unflushed:
-		case <-mw.life.Done():
-			return
-		}
-		mw.changed.Store(false)
-		if err := mw.engine.Flush(mw.life, eventsID); err != nil && mw.life.Err() == nil {
-			mw.opts.Log.Warn("The record of writes that other replicas have missed was not flushed", slog.Any("reason", err))
-		}
-		_ = backoff.Sleep(mw.life, flushPause)
-	}
 }

@@ -41,7 +41,7 @@ func ignoreWrites(nodes ...*Node) {
 // writeThrough has a coordinator set a key to 7, and waits until the write has ended on all replicas.
 func (m *months) writeThrough(n *Node, k int, at int64, cl cql.Consistency) {
 	m.must(n.Proxy.Write(m.t.Context(), m.cell(k, 7, at), cql.WriteSimple, cl))
-	<-time.After(n.coord.Timeouts().Write + 2*flushPause)
+	<-time.After(n.coord.Timeouts().Write + 2*reportPause)
 }
 
 // purgeOn writes a key on all nodes, and deletes and purges it on some.

@@ -32,7 +32,6 @@ func (mw *missedWrites) hinted(ms []request.Mutation) {
 
 // saveUnconfirmed implements missed.WatchOptions.Save.
 func (mw *missedWrites) saveUnconfirmed(coordinator netip.AddrPort, spans missed.Spans) error {
-	defer mw.changed.Store(true)
 	return mw.events.SaveUnconfirmed(coordinator, spans)
 }
 
@@ -78,5 +77,5 @@ func (mw *missedWrites) takeOver(upgraded bool) (err error) {
 		return err
 	}
 	// The rows may be in SSTables, so their records must outlive the commit log too.
-	return errors.Join(mw.events.ForgetUnconfirmed(), mw.engine.Flush(mw.life, eventsID))
+	return errors.Join(mw.events.ForgetUnconfirmed(), mw.engine.FlushEssential(mw.life))
 }

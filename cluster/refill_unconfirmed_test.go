@@ -239,15 +239,20 @@ func TestLossAfterUpgrade(t *testing.T) {
 	}
 }
 
-// startFaulty starts a stopped node on a disk whose operations the hook can fail.
-func (m *months) startFaulty(n *Node, disk *vfs.Mem, hook func(op vfs.Op, name string) error) (*Node, error) {
+// startWith starts a stopped node with options that hold for this run alone.
+func (m *months) startWith(n *Node, disk *vfs.Mem, change func(*Options)) (*Node, error) {
 	adjust := m.adjust
 	defer func() { m.adjust = adjust }()
 	m.adjust = func(o *Options) {
 		adjust(o)
-		o.FS = &vfs.Faulty{FS: o.FS, Hook: hook}
+		change(o)
 	}
 	return m.start(m.t.Context(), n.self.Internode, disk)
+}
+
+// startFaulty starts a stopped node on a disk whose operations the hook can fail.
+func (m *months) startFaulty(n *Node, disk *vfs.Mem, hook func(op vfs.Op, name string) error) (*Node, error) {
+	return m.startWith(n, disk, func(o *Options) { o.FS = &vfs.Faulty{FS: o.FS, Hook: hook} })
 }
 
 // runWithoutRoom runs a stopped node for a while with room for small files, but not for a commit log or an SSTable.

@@ -123,11 +123,11 @@ func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error)
 	return failed
 }
 
-// This method calls the Bringing hook, and then syncs the commit log so that the hook's writes are durable.
+// This method calls the Bringing hook, and then makes the hook's writes as durable as the SSTables that follow.
 func (e *Engine) bringing(t *schema.Table, b transfer.Brought) error {
 	if h := e.hooks.Load().Bringing; h != nil {
 		h(t, b)
-		return e.syncLog()
+		return errors.Join(e.syncLog(), e.FlushEssential(context.Background()))
 	}
 	return nil
 }

@@ -239,6 +239,10 @@ func (s *Set) choose(data string) int {
 	if at, err := s.find(data); err == nil {
 		return s.Of(at)
 	}
+	// As in Cassandra, system.local is in the first directory, because no other node can replace the records that a failed disk takes.
+	if rel, _ := Within(s.dirs[0], data); strings.HasPrefix(rel, "system/local-") {
+		return 0
+	}
 	roomy := s.roomiest()
 	s.mu.Lock()
 	defer s.mu.Unlock()

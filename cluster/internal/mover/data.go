@@ -158,7 +158,7 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err := d.Coordinator.Sweep(ctx, rest); err != nil {
 		return err
 	}
-	if err := errors.Join(d.spreadBackdated(ctx, pieces), d.noteGaps(pieces), d.Engine.Sync()); err != nil {
+	if err := errors.Join(d.spreadBackdated(ctx, pieces), d.noteGaps(pieces), d.Engine.Sync(), d.Engine.FlushEssential(ctx)); err != nil {
 		return err
 	}
 	d.Log.Info("This node has its share of the data", slog.String("operation", string(m.Kind)))

@@ -150,16 +150,25 @@ func (p *pruning) spread(t testimony) int64 {
 // restsOnAge reports whether rows may count as deleted although no repair has shown them to the witnesses.
 func (p *pruning) restsOnAge(t testimony) bool { return p.graceless || t.before/1000 > p.spread(t) }
 
+// reportsFrom returns the time in Unix milliseconds from which the records of missed writes count. They count even if the table waits for
+// repairs, because it may have had other settings, and so no record of backdated writes, when a row arrived.
+func (p *pruning) reportsFrom(t testimony) int64 {
+	if p.restsOnAge(t) {
+		return p.spread(t)
+	}
+	return t.repaired
+}
+
 // isMissed reports whether all witnesses were missing writes with a timestamp.
 func (p *pruning) isMissed(t testimony, timestamp int64) bool {
-	return p.restsOnAge(t) && p.missed.Covers(timestamp, t.silent, p.spread(t))
+	return p.missed.Covers(timestamp, t.silent, p.reportsFrom(t))
 }
 
 // doubts reports whether data that the witnesses lack may never have reached them. The node's own tables do not wait for an operator
 // because of a write that is merely unconfirmed.
 func (p *pruning) doubts(t testimony, timestamp int64) bool {
 	// No replica watches a write that two have acknowledged.
-	unconfirmed := t.silent > 1 && (p.restsOnAge(t) || timestamp >= row.Timeless) || p.restsOnAge(t) && p.missed.Doubts(timestamp, p.spread(t))
+	unconfirmed := t.silent > 1 && (p.restsOnAge(t) || timestamp >= row.Timeless) || p.missed.Doubts(timestamp, p.reportsFrom(t))
 	return t.lacksRepairAfter(p.askUntil) || p.isMissed(t, timestamp) || unconfirmed && !schema.IsSystem(p.table.Keyspace)
 }
 
@@ -174,7 +183,6 @@ func (p *pruning) keeps(t testimony, timestamp int64) bool {
 // late implements answer.Spared.Late.
 func (p *pruning) late(ctx context.Context, in *answer.Partition, r row.Row, static bool) ([]int64, error) {
 	t := p.testimony(in.Token)
-
 	if static {
 		r.Clustering = nil
 	}
@@ -182,9 +190,7 @@ func (p *pruning) late(ctx context.Context, in *answer.Partition, r row.Row, sta
 	if err != nil {
 		return nil, err
 	}
-	if p.restsOnAge(t) {
-		p.missed = slices.Concat(p.othersMissed, p.Arrivals(p.table).Missed) // reports keep coming during a long comparison
-	}
+	p.missed = slices.Concat(p.othersMissed, p.Arrivals(p.table).Missed) // reports keep coming during a long comparison
 	for _, at := range appendTimestamps(nil, &r) {
 		if p.keeps(t, at) {
 			late = append(late, at)

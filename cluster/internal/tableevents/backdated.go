@@ -60,6 +60,7 @@ func (g *Log) HasBackdatedOn(theirs Records, t *schema.Table, r token.Range) boo
 	if last == 0 {
 		return false
 	}
-	oldest, newest := theirs.ledger(table).Times(table, token.Union(g.Partitioner, r))
-	return (g.PurgesByAge(t) || !newest.IsZero()) && last >= oldest.UnixMilli()
+	// A range without a repair counts too. The node may have lost its record of repairs, or the table may later purge tombstones by age.
+	oldest, _ := theirs.ledger(table).Times(table, token.Union(g.Partitioner, r))
+	return last >= oldest.UnixMilli()
 }
