@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"maps"
+	"path"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -69,6 +71,7 @@ var ordeals = map[string]func(m *months, n *Node){
 		m.next = m.ahead
 		m.add()
 	},
+	"flush": func(m *months, n *Node) { m.files(n) },
 	"weeks": func(m *months, _ *Node) {
 		m.jump(20 * day)
 		for _, n := range m.nodes {
@@ -100,11 +103,15 @@ func (m *months) holds(n *Node) bool {
 	return ring.Has(n.placementOf(m.table).Replicas(n.opts.Partitioner.Token(keyOf(0))), n.self.ID) && m.values(n)[0] == 7
 }
 
-// loseRecords restarts a node without the newest SSTable of a local table. If withDisk is set, the node knows that it has lost a disk.
+// loseRecords restarts a node without the newest Data.db of a local table. If withDisk is set, a lost disk takes the whole SSTable.
 func (m *months) loseRecords(n *Node, t *schema.Table, withDisk bool) {
 	file, disk := m.flushed(n, t, sstable.CompData), m.stop(n)
-	if file != "" {
-		m.must(disk.Remove(file))
+	names, _ := disk.List(path.Dir(file)) // the table may have no SSTable
+	for _, name := range names {
+		name = path.Join(path.Dir(file), name)
+		if name == file || withDisk && file != "" && strings.HasPrefix(name, strings.TrimSuffix(file, sstable.CompData)) {
+			m.must(disk.Remove(name))
+		}
 	}
 	_, err := m.startWith(n, disk, func(o *Options) { o.Storage.DiskLost = withDisk })
 	m.must(err)
@@ -173,4 +180,37 @@ func TestEvidenceSurvives(t *testing.T) {
 			holder()
 		})
 	}
+}
+
+// TestBackdatedOutlivesLog checks that a node still knows each of its backdated rows after the loss of its commit log.
+func TestBackdatedOutlivesLog(t *testing.T) {
+	t.Parallel()
+	eachBackdater(t, func(m *months, n *Node, deliver func()) {
+		m.lastTombstone(backdatedKeys)
+		deliver()
+		ordeals["lost log"](m, n)
+		n = m.loseTombstones(m.current(n))[0]
+		m.answer(false, n)
+		m.expectKept(n, 0, backdatedKeys)
+	})
+}
+
+// TestMovedRecordOutlivesLog streams a missed write to a new replica, which then loses its commit log without any flush.
+func TestMovedRecordOutlivesLog(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newByAge(t, 1, false)
+		n := m.nodes[2]
+		origins()["new write"](m, n)()
+		m.files(n)
+		n = m.handOver(n)
+		disk := m.stopWithoutLog(n)
+		m.without(m.nodes, func() { // the other nodes could give the record back
+			if n = m.resume(n, disk); len(n.events.Records().Missed(m.table.ID)) == 0 {
+				t.Error("the record is lost")
+			}
+		})
+		m.answer(true, n)
+		m.expectKept(n, 0, 1)
+	})
 }
