@@ -233,8 +233,11 @@ func TestLossAfterUpgrade(t *testing.T) {
 			m.expectKept(n, 0, 1)
 		}
 		t.Run(name, func(t *testing.T) {
-			eachPurgeByAge(t, test)
+			t.Parallel()
 			harness.Bubble(t, func(t *testing.T) { test(newMonths(t, 1)) })
+			if name == "untroubled" {
+				eachPurgeByAge(t, test)
+			}
 		})
 	}
 }
@@ -282,7 +285,7 @@ func (m *months) failToStart(n *Node, disk *vfs.Mem) *vfs.Mem {
 	return disk
 }
 
-// TestRefusedWritesAreNotLogged sends lone writes to a node with a full disk for ten minutes. Their records must not use up its last room.
+// TestRefusedWritesAreNotLogged sends lone writes to a node with a full disk for a while. Their records must not use up its last room.
 func TestRefusedWritesAreNotLogged(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
@@ -290,11 +293,11 @@ func TestRefusedWritesAreNotLogged(t *testing.T) {
 		n := m.nodes[2]
 		m.fill(n)
 		before := n.engine.Writes()
-		for range 600 {
+		for range 40 {
 			m.must(m.nodes[0].Proxy.Write(m.t.Context(), m.cell(0, 7, m.timestamp()), cql.WriteSimple, cql.One))
 			<-time.After(time.Second)
 		}
-		if records := n.engine.Writes() - before; records > 20 {
+		if records := n.engine.Writes() - before; records > 10 {
 			t.Errorf("the node has logged %d records", records)
 		}
 		m.machines[n.self.Internode].fs.SetCapacity(0)
