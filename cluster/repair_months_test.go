@@ -190,6 +190,7 @@ func (m *months) writeAlone() {
 	})
 	m.maybe(m.pass, m.flush)
 	m.loseOneOf(n, earlier)
+	<-time.After(2 * time.Second) // a jump runs no timers, and a repair ends only the reports that have arrived before it
 	m.jump(time.Hour)
 	m.round()
 	m.maybe(m.changeGrace)
