@@ -49,7 +49,7 @@ type replay struct {
 	// This channel holds the empty batches. There are two batches for each worker, so that one can be filled while the other is applied.
 	free  chan *replayBatch
 	most  int // number of bytes to read before a batch is handed over
-	bytes int // bytes read since the last batch
+	bytes int // bytes read since the last call of makeRoom, which may be several segments ago
 
 	// buffers holds the segment buffers; the last is being filled.
 	buffers []*segmentMemory
@@ -193,6 +193,7 @@ func (r *replay) record(rec commitlog.Record) error {
 		}
 	}
 	if r.bytes += len(rec.Body); r.bytes >= r.most {
+		r.bytes = 0
 		r.give()
 		return r.makeRoom(rec.Sequence, &r.idle)
 	}
@@ -201,7 +202,6 @@ func (r *replay) record(rec commitlog.Record) error {
 
 // give passes the collected batches to the workers.
 func (r *replay) give() {
-	r.bytes = 0
 	for i := range r.workers {
 		w := &r.workers[i]
 		if len(w.next.items) == 0 {
