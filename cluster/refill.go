@@ -29,16 +29,14 @@ type refillService struct {
 	members  *membership
 	salvager *salvager
 	missed   *missedWrites
-	evidence *evidenceFlusher
 	// These are set before the engine counts as open.
 	filler    *refill.Filler
 	backdated *backdated.Log
 }
 
 func newRefillService(n *core, members *membership) *refillService {
-	evidence := newEvidenceFlusher(n)
 	return &refillService{
-		core: n, members: members, evidence: evidence, missed: newMissedWrites(n, evidence), salvager: &salvager{core: n, found: make(chan struct{}, 1)},
+		core: n, members: members, missed: newMissedWrites(n), salvager: &salvager{core: n, found: make(chan struct{}, 1)},
 	}
 }
 
@@ -164,7 +162,7 @@ func (rf *refillService) startRefills() {
 	}
 	rf.background.Go(rf.keepPaxosSmall)
 	if rf.engine.HasFiles() {
-		rf.background.Go(rf.evidence.run)
+		rf.background.Go(rf.missed.flushReports)
 	}
 	// Fetch the other nodes' records of truncations, drops and repairs. A node that was down needs the repair times to replay its batch
 	// log, and a new node needs the truncations.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
+	"github.com/helenusdb/helenus/cluster/internal/backdated"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -41,6 +42,17 @@ func (rf *refillService) arriving(ms []request.Mutation) error {
 		}
 	}
 	return nil
+}
+
+// recordTables holds the ids of the local tables that tell a row which only this node has from a deleted row.
+var recordTables = []schema.UUID{eventsID, schema.TableID("system", backdated.TableName)}
+
+// flushFirst implements storage.Hooks.FlushFirst.
+func (rf *refillService) flushFirst(t *schema.Table) []schema.UUID {
+	if schema.IsOwnSystem(t.Keyspace) || !rf.HasPeers() {
+		return nil
+	}
+	return recordTables
 }
 
 // noteLostRecords is called for each table that has lost rows. Two local tables hold the records of late arrivals, which no other node

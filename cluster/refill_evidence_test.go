@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // origins extends backdaters with the other ways in which a node alone gets the value 7 for the key 0.
@@ -48,7 +49,6 @@ var ordeals = map[string]func(m *months, n *Node){
 	"full disk": func(m *months, n *Node) { m.resume(n, m.runWithoutRoom(n, m.stop(n))) },
 	"lost log": func(m *months, n *Node) {
 		m.files(n)
-		<-time.After(time.Millisecond)
 		m.loseLog(n)
 	},
 	"lost tombstones":    func(m *months, n *Node) { m.loseTombstones(n) },
@@ -191,6 +191,30 @@ func TestBackdatedOutlivesLog(t *testing.T) {
 		ordeals["lost log"](m, n)
 		n = m.loseTombstones(m.current(n))[0]
 		m.answer(false, n)
+		m.expectKept(n, 0, backdatedKeys)
+	})
+}
+
+// TestCrashInRestore cuts the power as soon as a restore of the commit log has flushed its rows.
+func TestCrashInRestore(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		var disk, crashed *vfs.Mem
+		m := newMonthsWith(t, 1, func(o *Options) {
+			o.FS = &vfs.Faulty{FS: o.FS, Hook: func(op vfs.Op, name string) error {
+				if op == vfs.OpCreate && strings.Contains(name, "restored.journal") {
+					crashed = disk.CrashClone(harness.Rand(1))
+				}
+				return nil
+			}}
+		})
+		m.setGrace(0)
+		n := m.nodes[2]
+		disk = m.machines[n.self.Internode].fs
+		backdaters["commit log"](m, n)()
+		m.kill(n)
+		n = m.loseLog(m.resume(n, crashed))
+		m.answer(true, n)
 		m.expectKept(n, 0, backdatedKeys)
 	})
 }

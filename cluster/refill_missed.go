@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"math"
 	"net/netip"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/internal/wake"
 )
@@ -22,11 +24,12 @@ type missedWrites struct {
 	*core
 	reporter *missed.Reporter
 	watch    *missed.Watch
-	evidence *evidenceFlusher
+	// reported wakes flushReports. Its capacity is 1.
+	reported chan struct{}
 }
 
-func newMissedWrites(n *core, evidence *evidenceFlusher) *missedWrites {
-	mw := &missedWrites{core: n, evidence: evidence}
+func newMissedWrites(n *core) *missedWrites {
+	mw := &missedWrites{core: n, reported: make(chan struct{}, 1)}
 	mw.reporter = missed.NewReporter(missed.Options{
 		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
 		Placement: n.placementOf, Send: mw.send,
@@ -100,9 +103,27 @@ func (mw *missedWrites) storeAt(millis int64, r missed.Report) error {
 	own := p.Ranges(mw.opts.Partitioner, func(replicas []*ring.Node) bool { return ring.Has(replicas, mw.self.ID) })
 	err := mw.events.NoteMissed(t.ID, mw.events.RepairedAt(t.ID, own).Add(-autorepair.Slack(t)).UnixMilli(), r.Spans...)
 	if mw.events.PurgesByAge(t) && slices.ContainsFunc(r.Spans, func(s missed.Span) bool { return s.Copies == 1 }) {
-		wake.Up(mw.evidence.reported)
+		wake.Up(mw.reported)
 	}
 	return err
+}
+
+// reportPause is the least time between two flushes that reports cause.
+const reportPause = 5 * time.Second
+
+// flushReports returns when the node stops. A report can come after the flush of its rows. If a loss of the commit log took the report,
+// those rows would count as unconfirmed again, and the node would have to ask the operator about them.
+func (mw *missedWrites) flushReports() {
+	for ; ; _ = backoff.Sleep(mw.life, reportPause) {
+		select {
+		case <-mw.life.Done():
+			return
+		case <-mw.reported:
+		}
+		if err := mw.engine.FlushEssential(mw.life); err != nil && mw.life.Err() == nil {
+			mw.opts.Log.Warn("The record of writes that other replicas may lack was not flushed", slog.Any("reason", err))
+		}
+	}
 }
 
 // restored records that a restore of the commit log has applied writes up to a timestamp on this node alone.

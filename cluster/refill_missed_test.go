@@ -199,14 +199,16 @@ func TestMissedWriteMoves(t *testing.T) {
 	})
 }
 
-// TestMissedWriteOutlivesLog empties the commit log of the only replica that has a flushed row.
+// TestMissedWriteOutlivesLog empties the commit log of the only replica of a row, which it has flushed before the report came. The
+// replica must keep the row without a question.
 func TestMissedWriteOutlivesLog(t *testing.T) {
 	t.Parallel()
 	eachPurgeByAge(t, func(m *months) {
 		n := m.nodes[2]
 		ignoreWrites(m.nodes[:2]...)
-		m.writeThrough(n, 0, m.timestamp(), cql.One)
+		m.must(n.Proxy.Write(m.t.Context(), m.cell(0, 7, m.timestamp()), cql.WriteSimple, cql.One))
 		m.files(n)
+		<-time.After(n.coord.Timeouts().Write + 2*reportPause)
 		m.expectKept(m.loseLog(n), 0, 1)
 	})
 }

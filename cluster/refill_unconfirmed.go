@@ -23,10 +23,17 @@ func (mw *missedWrites) lone(coordinator netip.AddrPort, ms []request.Mutation) 
 	}
 }
 
+// uncoordinated must be called before the node applies a write that no coordinator can confirm, such as a restored one.
+func (mw *missedWrites) uncoordinated(ms []request.Mutation) {
+	if mw.HasPeers() {
+		mw.lone(netip.AddrPort{}, ms)
+	}
+}
+
 // hinted implements replica.Options.Hinted. The hint of a write at ANY can outlive its coordinator's report.
 func (mw *missedWrites) hinted(ms []request.Mutation) {
 	if mw.opts.PurgeByTime {
-		mw.reporter.Doubt(mw.self.ID, ms)
+		mw.uncoordinated(ms)
 	}
 }
 
@@ -37,6 +44,9 @@ func (mw *missedWrites) saveUnconfirmed(coordinator netip.AddrPort, spans missed
 
 // askConfirmation implements missed.WatchOptions.Ask.
 func (mw *missedWrites) askConfirmation(coordinator netip.AddrPort, round uint64) (c missed.Confirmation, err error) {
+	if !coordinator.IsValid() {
+		return c, missed.ErrNeverConfirms
+	}
 	if coordinator == mw.self.Internode {
 		return mw.reporter.Confirm(mw.self.ID, round), nil
 	}

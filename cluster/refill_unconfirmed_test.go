@@ -183,20 +183,30 @@ func TestOlderCoordinator(t *testing.T) {
 	})
 }
 
-// TestHintIsDoubted has one replica get the hint of a write about which it has no report.
+// TestHintIsDoubted has one replica get the hints of writes about which it has no report. It may crash right after the last one.
 func TestHintIsDoubted(t *testing.T) {
 	t.Parallel()
-	harness.Bubble(t, func(t *testing.T) {
-		m := newMonthsWith(t, 1, func(o *Options) { o.PurgeByTime = true })
-		n := m.nodes[2]
-		hint := request.EncodeMutations(make([]byte, 8), m.cell(0, 7, m.timestamp()))
-		_, err := m.nodes[0].Refills.missed.call(n.self.Internode, messaging.Message{Verb: messaging.SiftedHint, Body: hint, Timeout: time.Second})
-		m.must(err)
-		m.purgeOn(1, m.nodes[:2]...)
-		n = m.loseTombstones(n)[0]
-		m.answer(true, n)
-		m.expectKept(n, 0, 1)
-	})
+	for _, crash := range []bool{false, true} {
+		harness.Bubble(t, func(t *testing.T) {
+			m := newMonthsWith(t, 1, func(o *Options) { o.PurgeByTime = true })
+			n := m.nodes[2]
+			for _, k := range []int{2, 0} {
+				<-time.After(100 * time.Millisecond)
+				hint := messaging.Message{Verb: messaging.SiftedHint, Body: request.EncodeMutations(make([]byte, 8), m.cell(k, 7, m.timestamp())), Timeout: time.Second}
+				_, err := m.nodes[0].Refills.missed.call(n.self.Internode, hint)
+				m.must(err)
+			}
+			if crash {
+				n = m.resume(n, m.stop(n))
+				m.awaitUp()
+			}
+			<-time.After(10 * time.Second) // the row that is deleted next must not be in the hints' span
+			m.purgeOn(1, m.nodes[:2]...)
+			n = m.loseTombstones(n)[0]
+			m.answer(true, n)
+			m.expectKept(n, 0, 1)
+		})
+	}
 }
 
 // asOlderVersion leaves a stopped node's clock as an older version does.
@@ -338,7 +348,6 @@ func TestUnconfirmedOutlivesLog(t *testing.T) {
 		ignoreWrites(m.nodes[:2]...)
 		m.must(n.Proxy.Write(m.t.Context(), m.cell(0, 7, 1000), cql.WriteSimple, cql.One))
 		m.files(n)
-		<-time.After(100 * time.Millisecond)
 		n = m.loseLog(n)
 		m.answer(true, n)
 		m.expectKept(n, 0, 1)
@@ -355,7 +364,6 @@ func TestDoubtOutlivesRestartAndLog(t *testing.T) {
 		<-time.After(time.Minute)
 		n = m.resume(n, m.stop(n))
 		m.files(n)
-		<-time.After(time.Minute)
 		n = m.loseLog(n)
 		m.answer(true, n)
 		m.expectKept(n, 0, 1)

@@ -51,7 +51,6 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 		return cmp.Or(refuseImport(ops.metadata(), t.Keyspace), ops.members.refuseWhileMoving(t))
 	}
 	h.Flushed = func(t *schema.Table, f *table.File) {
-		ops.refills.evidence.flushed(t)
 		if b := t.Options.IncrementalBackups; b != nil && !*b || ops.settings.Get(tuning.IncrementalBackups) == 0 {
 			return
 		}

@@ -280,6 +280,9 @@ func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[st
 		return nil
 	}
 	apply := func(ctx context.Context, ms []request.Mutation) error {
+		if h := e.hooks.Load().Restoring; h != nil {
+			h(ms)
+		}
 		if err := e.makingRoom(ctx, func() error { return e.hooks.Load().arriving(ms) }); err != nil {
 			return err
 		}

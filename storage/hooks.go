@@ -19,6 +19,9 @@ import (
 type Hooks struct {
 	// Flushed is called when a memtable has become a live SSTable. The file is valid during the call.
 	Flushed func(table *schema.Table, f *table.File)
+	// FlushFirst returns the tables in which the caller describes a table's writes before it applies them. The engine flushes those tables
+	// first, so that a loss of the commit log leaves no row without its description. See table.Options.FlushFirst.
+	FlushFirst func(table *schema.Table) []schema.UUID
 	// Discard is called before a truncation or drop discards a table's data. The files exist until the call returns. If FlushBeforeDiscard
 	// returned true, the memtables have been flushed first. If Discard returns an error, a truncation fails, and a drop goes ahead but
 	// keeps the files.
@@ -34,6 +37,8 @@ type Hooks struct {
 	Pin func(table *schema.Table, from int64) (arrived func(), err error)
 	// Arriving is called before a new write or a restored write is applied. The hook may write too. If it fails, so does the write.
 	Arriving func([]request.Mutation) error
+	// Restoring is called before a restored write is applied. The hook may write too.
+	Restoring func([]request.Mutation)
 	// Delayed reports whether a decided write, such as a hint, needs a call of Pin with the given time.
 	Delayed func(table *schema.Table, from int64) bool
 	// Admit returns an error if a table must not import data at the node's start. That data is what an operator has put in place
@@ -76,6 +81,14 @@ func (e *Engine) flushedHook(f *table.File) {
 	if h := e.hooks.Load().Flushed; h != nil && !f.Store().OfIndex {
 		h(f.Store().Schema(), f)
 	}
+}
+
+// flushFirst calls the FlushFirst hook.
+func (e *Engine) flushFirst(t *schema.Table) []schema.UUID {
+	if h := e.hooks.Load().FlushFirst; h != nil {
+		return h(t)
+	}
+	return nil
 }
 
 // discardTimeout is the longest time that the engine waits for a table's flush before it calls the Discard hook.

@@ -68,15 +68,6 @@ func (r *Reporter) Commit(mutations []byte, absent *ring.Node) {
 	r.add(mutations, []*ring.Node{absent}, func(replicas int) int { return replicas/2 + 1 })
 }
 
-// Doubt tells a replica that it is unknown which other replicas have some writes.
-func (r *Reporter) Doubt(replica schema.UUID, ms []request.Mutation) {
-	for i := range ms {
-		if m := &ms[i]; bringsRows(m) {
-			r.queue(topic{replica, m.Table.ID}, Span{From: m.Stats.MinTimestamp, To: m.Stats.MaxTimestamp})
-		}
-	}
-}
-
 // bringsRows is false for a mutation that has only deletions, or whose table was dropped.
 func bringsRows(m *request.Mutation) bool { return m.Table != nil && m.Stats.MaxTTL != 0 }
 

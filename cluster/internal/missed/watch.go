@@ -27,7 +27,7 @@ const (
 	reachBack, reachAhead = 10_000, 2_000_000
 )
 
-// ErrNeverConfirms means that a coordinator runs a version that confirms no writes.
+// ErrNeverConfirms means that writes have no coordinator, or that it runs a version that confirms no writes.
 var ErrNeverConfirms = errors.New("the coordinator does not confirm writes")
 
 // WatchOptions connect a Watch to its node. All must be set.

@@ -53,8 +53,6 @@ type Log struct {
 	elsewhere sync.Map
 	// forgetDue is the value of the node's counter from which a drop makes the Log forget old drops again.
 	forgetDue atomic.Int64
-	// evidenceFlushed is set from a call of FlushEvidence until the next change of a record that it flushes.
-	evidenceFlushed atomic.Bool
 }
 
 func (g *Log) column() schema.ColumnID { return g.Table.ByName["truncated_at"].ID }
@@ -169,20 +167,8 @@ func (g *Log) noteValue(kind Kind, value []byte, isNews func(Records, schema.UUI
 			err = errors.Join(err, g.store(kind, id, value))
 		}
 	}
-	if kind == missedWrites || kind == unconfirmed || kind == Backdated {
-		g.evidenceFlushed.Store(false)
-	}
 	g.known.Store(&next)
 	return err
-}
-
-// FlushEvidence flushes system.local if it may have new records of missed, unconfirmed or backdated writes. The engine repeats a flush that
-// has failed.
-func (g *Log) FlushEvidence(ctx context.Context) error {
-	if g.evidenceFlushed.Swap(true) {
-		return nil
-	}
-	return g.Engine.Flush(ctx, g.Table.ID)
 }
 
 // remove deletes a table's records of the given kinds.
