@@ -80,7 +80,7 @@ func (m *Messenger) sendHello(c net.Conn, to netip.AddrPort, lane Lane) (*link, 
 	case w.version < minVersion || w.version > maxVersion:
 		return nil, fmt.Errorf("the node speaks version %d", w.version)
 	}
-	return &link{Conn: socket.Quick(c), host: w.host, compress: h.compress, version: w.version}, nil
+	return &link{Conn: socket.Restful(c, &m.rest.on), host: w.host, compress: h.compress, version: w.version}, nil
 }
 
 // tune sets a connection's timeouts and buffer sizes. It skips options that the system lacks.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/pulse"
+	"github.com/helenusdb/helenus/internal/socket"
 	"github.com/helenusdb/helenus/internal/wake"
 )
 
@@ -30,6 +31,7 @@ func (v Verb) routine() bool {
 // note ends the rest if a message has a verb that is not routine. A busy node only reads the flag.
 func (r *rest) note(v Verb) {
 	if r.on.Load() && !v.routine() && r.on.Swap(false) {
+		socket.KeepMonitor()
 		wake.Up(r.ticker)
 		wake.Up(r.observer)
 	}

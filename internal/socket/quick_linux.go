@@ -18,7 +18,11 @@ import (
 const mostBytes = 256 << 10
 
 // Quick returns a connection that behaves like c. If c is not plain TCP, it returns c.
-func Quick(c net.Conn) net.Conn {
+func Quick(c net.Conn) net.Conn { return Restful(c, nil) }
+
+// Restful is Quick for a connection that carries messages even in an idle process. While "resting" is set, the connection does not call
+// KeepMonitor, because the monitor would then wake many times for each message. Its owner must call KeepMonitor before any long work.
+func Restful(c net.Conn, resting *atomic.Bool) net.Conn {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
 		return c
@@ -28,6 +32,7 @@ func Quick(c net.Conn) net.Conn {
 		return c
 	}
 	q := &conn{TCPConn: tcp, raw: raw, rested: time.Now()}
+	q.in.resting, q.out.resting = resting, resting
 	q.in.try = func(fd uintptr) bool { return q.in.call(syscall.SYS_RECVFROM, fd, 0) }
 	q.out.try = func(fd uintptr) bool { return q.out.call(syscall.SYS_SENDTO, fd, syscall.MSG_NOSIGNAL) }
 	return q
@@ -43,6 +48,8 @@ type conn struct {
 // This type holds the state of one direction of a socket, either reading or writing. The field "try" is a callback that makes the system
 // call. The other fields hold that callback's arguments and results, so that no read or write allocates.
 type direction struct {
+	resting *atomic.Bool // may be nil
+
 	mu     sync.Mutex // guards the rest
 	try    func(fd uintptr) (done bool)
 	b      []byte
@@ -52,7 +59,9 @@ type direction struct {
 }
 
 func (d *direction) call(trap, fd, flags uintptr) (done bool) {
-	keepMonitor()
+	if d.resting == nil || !d.resting.Load() {
+		KeepMonitor()
+	}
 	for {
 		n, _, errno := syscall.RawSyscall6(trap, fd, uintptr(unsafe.Pointer(&d.b[0])), uintptr(min(len(d.b), mostBytes)), flags, 0, 0)
 		if d.n, d.errno = int(n), errno; errno != syscall.EINTR {
@@ -117,9 +126,9 @@ var (
 	monitorCalls atomic.Uint32
 )
 
-// keepMonitor wakes the Go runtime's monitor thread from time to time. That thread is needed to preempt long requests. In an idle process
+// KeepMonitor wakes the Go runtime's monitor thread from time to time. That thread is needed to preempt long requests. In an idle process
 // it sleeps until the next timer, or until an ordinary system call wakes it. The raw system calls of this package do not wake it.
-func keepMonitor() {
+func KeepMonitor() {
 	if napBounded.Load() {
 		return
 	}

@@ -95,3 +95,19 @@ func TestPreemption(t *testing.T) {
 		}
 	}
 }
+
+// TestRestful checks that a connection wakes the runtime's monitor exactly when it does not rest.
+func TestRestful(t *testing.T) {
+	var resting atomic.Bool
+	a, _ := connect(t)
+	a = Restful(a.(*conn).TCPConn, &resting)
+	for _, rests := range []bool{true, false} {
+		harness.Await(t, "no timer stands in for the calls", func() bool { return !napBounded.Load() })
+		resting.Store(rests)
+		before := monitorCalls.Load()
+		_, err := a.Write([]byte{0})
+		if woke := monitorCalls.Load() != before; err != nil || woke == rests {
+			t.Errorf("resting %v: woke the monitor %v, error %v", rests, woke, err)
+		}
+	}
+}
