@@ -129,7 +129,7 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.Truncator.sendViewUpdates, FailWrites: n.opts.FailWrites,
 		TruncatedOn: n.Truncator.emptiedOn, CountOn: n.countOn, PeerRoundsOutlastTruncate: n.clock.PeerLacksClockReports, Remade: n.Truncator.remade, Alive: n.alive,
 		Transactions: n.transactions.voterOptions(), HasTransactions: n.hasTransactions, Stuck: stuck.New(time.Now, n.opts.Log),
-		Lone: n.Refills.missed.lone, Hinted: n.Refills.missed.hinted,
+		Lone: n.Refills.missed.lone, Hinted: n.Refills.missed.uncoordinated,
 	}
 	if n.opts.Peers == nil {
 		options.Send = nil // a node without peers keeps all view rows, even if an imported keyspace has no replica yet

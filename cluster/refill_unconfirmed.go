@@ -23,17 +23,11 @@ func (mw *missedWrites) lone(coordinator netip.AddrPort, ms []request.Mutation) 
 	}
 }
 
-// uncoordinated must be called before the node applies a write that no coordinator can confirm, such as a restored one.
+// uncoordinated must be called before the node applies a restored write or a hint, which no coordinator can confirm. The hint of a write at
+// ANY can outlive its coordinator's report.
 func (mw *missedWrites) uncoordinated(ms []request.Mutation) {
 	if mw.HasPeers() {
 		mw.lone(netip.AddrPort{}, ms)
-	}
-}
-
-// hinted implements replica.Options.Hinted. The hint of a write at ANY can outlive its coordinator's report.
-func (mw *missedWrites) hinted(ms []request.Mutation) {
-	if mw.opts.PurgeByTime {
-		mw.uncoordinated(ms)
 	}
 }
 

@@ -183,12 +183,13 @@ func TestOlderCoordinator(t *testing.T) {
 	})
 }
 
-// TestHintIsDoubted has one replica get the hints of writes about which it has no report. It may crash right after the last one.
+// TestHintIsDoubted has one replica get the hints of writes about which it has no report. It may crash right after the last one, and
+// the table may begin to purge tombstones by their age only later.
 func TestHintIsDoubted(t *testing.T) {
 	t.Parallel()
-	for _, crash := range []bool{false, true} {
+	for _, c := range []struct{ timeout, crash bool }{{true, false}, {true, true}, {false, true}} {
 		harness.Bubble(t, func(t *testing.T) {
-			m := newMonthsWith(t, 1, func(o *Options) { o.PurgeByTime = true })
+			m := newMonthsWith(t, 1, func(o *Options) { o.PurgeByTime = c.timeout })
 			n := m.nodes[2]
 			for _, k := range []int{2, 0} {
 				<-time.After(100 * time.Millisecond)
@@ -196,11 +197,14 @@ func TestHintIsDoubted(t *testing.T) {
 				_, err := m.nodes[0].Refills.missed.call(n.self.Internode, hint)
 				m.must(err)
 			}
-			if crash {
+			if c.crash {
 				n = m.resume(n, m.stop(n))
 				m.awaitUp()
 			}
 			<-time.After(10 * time.Second) // the row that is deleted next must not be in the hints' span
+			if !c.timeout {
+				m.setGrace(0)
+			}
 			m.purgeOn(1, m.nodes[:2]...)
 			n = m.loseTombstones(n)[0]
 			m.answer(true, n)

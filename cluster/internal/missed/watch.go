@@ -73,10 +73,11 @@ func NewWatch(o WatchOptions) *Watch {
 	return w
 }
 
-// Add must be called before the replica applies a lone write. It may block as that write would.
+// Add must be called before the replica applies a lone write. It may block as that write would. The zero address stands for no
+// coordinator. Such a write is watched in a view too, because it comes without the write to the base table.
 func (w *Watch) Add(coordinator netip.AddrPort, ms []request.Mutation) {
 	for i := range ms {
-		if m := &ms[i]; bringsRows(m) && m.Table.View == nil && !schema.IsSystem(m.Table.Keyspace) {
+		if m := &ms[i]; bringsRows(m) && (m.Table.View == nil || !coordinator.IsValid()) && !schema.IsSystem(m.Table.Keyspace) {
 			w.add(coordinator, m.Table.ID, Span{From: m.Stats.MinTimestamp, To: m.Stats.MaxTimestamp})
 		}
 	}
