@@ -115,7 +115,8 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 
 func (n *Node) engineHooks(engine *storage.Engine) storage.Hooks {
 	hooks := n.Tables.engineHooks(engine)
-	hooks.Arriving, hooks.Restoring, hooks.FlushFirst = n.Refills.arriving, n.Refills.missed.uncoordinated, n.Refills.flushFirst
+	hooks.Arriving = n.Refills.arriving
+	hooks.Restoring, hooks.FlushFirst = n.Refills.missed.uncoordinated, n.Refills.flushFirst
 	hooks.Pin, hooks.Delayed = n.Repairs.pin, n.Repairs.delayed
 	return hooks
 }

@@ -31,6 +31,10 @@ func origins() map[string]func(*months, *Node) func() {
 		}
 	}
 	all["older coordinator"] = func(m *months, n *Node) func() { return func() { m.writeAsOlder(m.nodes[0], n) } }
+	all["hint"] = func(m *months, n *Node) func() {
+		m.setGrace(864000) // a table without a grace takes no hints
+		return func() { m.hint(n, 0, 1000) }
+	}
 	all["upgrade"] = func(m *months, n *Node) func() {
 		return func() {
 			_, err := n.engine.ApplyDecided(m.cell(0, 7, 1000))

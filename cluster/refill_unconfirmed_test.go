@@ -183,6 +183,13 @@ func TestOlderCoordinator(t *testing.T) {
 	})
 }
 
+// hint has the first node send a hint that sets a key to 7.
+func (m *months) hint(to *Node, k int, at int64) {
+	body := request.EncodeMutations(make([]byte, 8), m.cell(k, 7, at))
+	_, err := m.nodes[0].Refills.missed.call(to.self.Internode, messaging.Message{Verb: messaging.SiftedHint, Body: body, Timeout: time.Second})
+	m.must(err)
+}
+
 // TestHintIsDoubted has one replica get the hints of writes about which it has no report. It may crash right after the last one, and
 // the table may begin to purge tombstones by their age only later.
 func TestHintIsDoubted(t *testing.T) {
@@ -193,9 +200,7 @@ func TestHintIsDoubted(t *testing.T) {
 			n := m.nodes[2]
 			for _, k := range []int{2, 0} {
 				<-time.After(100 * time.Millisecond)
-				hint := messaging.Message{Verb: messaging.SiftedHint, Body: request.EncodeMutations(make([]byte, 8), m.cell(k, 7, m.timestamp())), Timeout: time.Second}
-				_, err := m.nodes[0].Refills.missed.call(n.self.Internode, hint)
-				m.must(err)
+				m.hint(n, k, m.timestamp())
 			}
 			if c.crash {
 				n = m.resume(n, m.stop(n))

@@ -55,7 +55,7 @@ var repairBugs = []bug{
 	{"repaired: a failed start ends the doubt about an upgrade", "cluster/internal/clock/past.go", "c.previous.Watched || c.watched", "true", nodes, "TestLossAfterUpgrade"},
 	{"repaired: the doubt about an upgrade is only in the commit log", watching, "mw.engine.FlushEssential(mw.life)", "mw.engine.Sync()", nodes, "TestLossAfterUpgrade"},
 	{"repaired: a flush overtakes its records", "storage/table/flush.go", "err = ts.flushAhead(m)", "", "./storage", "TestFlushFirst"},
-	{"repaired: a restore is recorded only at its end", "cluster/node_engine.go", "arriving, n.Refills.missed.uncoordinated", "arriving, nil", nodes, "TestCrashInRestore"},
+	{"repaired: a restore is recorded only at its end", "cluster/node_engine.go", "= n.Refills.missed.uncoordinated", "= nil", nodes, "TestCrashInRestore"},
 	{"repaired: backdated writes are only in the commit log", "cluster/refill_backdated.go", "return recordTables", "return recordTables[:1]", nodes, "TestBackdatedOutlivesLog"},
 	{"repaired: an import is only in the commit log", "storage/hooks.go", "e.FlushEssential(context.Background())", "context.Background().Err()", nodes, "TestEvidenceSurvives"},
 	{"repaired: inherited records are only in the commit log", "cluster/internal/mover/data.go", ", d.Engine.FlushEssential(ctx)", "", nodes, "TestMovedRecordOutlivesLog"},
