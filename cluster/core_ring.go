@@ -38,6 +38,11 @@ func (n *core) nodes() []*ring.Node {
 // This method reports whether this node can reach the node x. The result is always true if x is this node.
 func (n *core) alive(x *ring.Node) bool { return x.ID == n.self.ID || n.net.Alive(x) }
 
+// copyCheck returns the check that precedes each change of the ring or of a replication.
+func (n *core) copyCheck(s *metadata.State) metadata.CopyCheck {
+	return metadata.CopyCheck{State: s, Up: n.alive, Roles: n.opts.ChecksLogins}
+}
+
 // livePeers returns the addresses of the other nodes that are up.
 func (n *core) livePeers() []netip.AddrPort {
 	var out []netip.AddrPort

@@ -110,13 +110,13 @@ func movesOn(t *testing.T, nodes, tokens int) {
 		}
 	})
 	c.costs("join", trips, each, func() { c.add(0) })
-	c.costs("decommission", trips, each, func() { c.must(c.nodes[nodes].Members.Decommission(ctx, false)) })
+	c.costs("decommission", trips, each, func() { c.must(errorOf(c.nodes[nodes].Members.Decommission(ctx, false))) })
 	c.stop()
 	dead := c.stop()
 	c.tune = func(o *Options) { o.NumTokens, o.Peers.Replace = tokens, dead.self.Internode }
 	c.costs("replace", trips, each+2*pairs, func() { c.add(0) })
 	dead = c.stop()
-	c.costs("removenode", trips, each+2*pairs, func() { c.must(first.Members.RemoveNode(ctx, uuidText(dead.self.ID))) })
+	c.costs("removenode", trips, each+2*pairs, func() { c.must(errorOf(first.Members.RemoveNode(ctx, uuidText(dead.self.ID)))) })
 	for _, n := range c.nodes {
 		c.expect(n, rows)
 	}

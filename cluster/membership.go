@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/handover"
 	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/internal/mover"
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -44,6 +45,7 @@ type membership struct {
 	views    *viewBuilder
 
 	data  *mover.Data           // set before the engine counts as open
+	debts *handover.Keeper      // set before the engine counts as open
 	moves atomic.Pointer[moves] // nil without peers
 	// The flag "outside" is set while the node waits for nodetool join. The flag "decommissioned" is set when the node has left the
 	// cluster.
@@ -85,8 +87,8 @@ func (mb *membership) newMoverData(whole func(stream.Want) error) *mover.Data {
 	})
 	return &mover.Data{
 		Self: mb.self.ID, Partitioner: mb.opts.Partitioner, State: mb.metadata, Alive: mb.alive, Engine: mb.engine, Coordinator: mb.coord,
-		Placement: mb.placementOf,
-		Acceptor:  mb.replica, Learner: func() mover.Learner { return &peerEvents{core: mb.core} }, Gaps: mb.gaps, Streams: streams, Sessions: sessionsIn, Window: mb.opts.sweepWindow(),
+		Placement: mb.placementOf, Audit: mb.debts.Audit,
+		Acceptor: mb.replica, Learner: func() mover.Learner { return &peerEvents{core: mb.core} }, Gaps: mb.gaps, Streams: streams, Sessions: sessionsIn, Window: mb.opts.sweepWindow(),
 		Log:      mb.opts.Log,
 		Receipts: mover.Receipts{FS: mb.opts.FS, Dir: path.Join(mb.opts.Dir, receiptsDir)},
 	}
@@ -181,7 +183,8 @@ func (mb *membership) fence() uint64 {
 		return math.MaxUint64
 	}
 	if m := mb.moves.Load(); m != nil {
-		return m.Fence(mb.metadata())
+		s := mb.metadata()
+		return max(m.Fence(s), mb.debts.Fence(s))
 	}
 	return mb.metadata().Fence
 }
@@ -194,6 +197,14 @@ func (mb *membership) EnterRing(ctx context.Context) error {
 		return nil
 	}
 	mb.opts.Log.Info("JOINING: Starting to bootstrap...")
+	for _, l := range mb.metadata().Lost {
+		if l.Successor == mb.self.ID {
+			// This node has just started, and cannot tell yet which nodes are up.
+			check := mb.copyCheck(mb.metadata())
+			check.Up = func(*ring.Node) bool { return true }
+			mb.warnOfLastCopies(l.Node, check.LastCopies(l.Node))
+		}
+	}
 	mb.outside.Store(false)
 	done := make(chan error, 1)
 	m.loop.Post(func() { m.Join(mb.meta.Registration(), func(err error) { done <- err }) })

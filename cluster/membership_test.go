@@ -132,6 +132,9 @@ func (g *growing) remove(n *Node) {
 	g.nodes = slices.DeleteFunc(g.nodes, func(x *Node) bool { return x == n })
 }
 
+// errorOf drops the warning of a verb.
+func errorOf(_ string, err error) error { return err }
+
 // moving is a load on a ring that changes.
 type moving struct {
 	*growing
@@ -223,7 +226,7 @@ func TestGrow(t *testing.T) {
 				}
 				for range 2 {
 					n := g.any()
-					if err := n.Members.Decommission(t.Context(), false); err != nil {
+					if _, err := n.Members.Decommission(t.Context(), false); err != nil {
 						t.Error(err)
 					}
 					g.remove(n)
@@ -303,7 +306,7 @@ func TestRemoveDead(t *testing.T) {
 		dead := g.any()
 		g.kill(dead)
 		harness.Await(t, "the others miss it", func() bool { return all(g.nodes, func(n *Node) bool { return len(n.livePeers()) == len(g.nodes)-1 }) })
-		if err := g.any().Members.RemoveNode(t.Context(), uuidText(dead.self.ID)); err != nil {
+		if _, err := g.any().Members.RemoveNode(t.Context(), uuidText(dead.self.ID)); err != nil {
 			t.Fatal(err)
 		}
 		m.check()
@@ -377,7 +380,7 @@ func TestRemovedUnawares(t *testing.T) {
 		d.remove(n)
 		d.machines[n.self.Internode].faultnet.Pull()
 		d.awaitUp()
-		d.must(d.nodes[0].Members.RemoveNode(t.Context(), uuidText(n.self.ID)))
+		d.must(errorOf(d.nodes[0].Members.RemoveNode(t.Context(), uuidText(n.self.ID))))
 		time.Sleep(3 * time.Second) // the leader stops sending it the log
 		d.machines[n.self.Internode].faultnet.Plug()
 		harness.Await(t, "it has noticed", func() bool { return n.Members.mode() == "DECOMMISSIONED" })

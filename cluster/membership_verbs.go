@@ -105,38 +105,81 @@ func (mb *membership) CancelMove(ctx context.Context, id string) error {
 
 // Decommission implements admin.Mover. The node may already be leaving, for example after a restart during a decommission. In that case,
 // the method only waits until the node has left. Source: StorageService.decommission.
-func (mb *membership) Decommission(ctx context.Context, force bool) error {
+func (mb *membership) Decommission(ctx context.Context, force bool) (warning string, err error) {
 	switch mode := mb.mode(); mode {
 	case "LEAVING":
 	case "NORMAL":
-		if err := mb.checkReplicasRemain(force); err != nil {
-			return err
+		if err := mb.prepareLeave(ctx, force); err != nil {
+			return "", err
 		}
 		if err := mb.beginStep(ctx, &metadata.MoveStep{Action: metadata.Leave, Node: mb.self.ID}); err != nil {
-			return err
+			return "", err
 		}
 		mb.opts.Log.Info("LEAVING: replaying batch log and streaming data to other nodes")
 	default:
-		return notNormal(mode)
+		return "", notNormal(mode)
 	}
+	// The warning counts on no other holder of the owed rows, because this node may have writes that the others have missed.
+	check := mb.copyCheck(mb.metadata())
+	check.Up = func(x *ring.Node) bool { return x.ID == mb.self.ID }
+	warning = mb.warnOfLastCopies(mb.self.ID, check.LastCopies(mb.self.ID))
 	for !mb.decommissioned.Load() {
 		if mb.mode() == "NORMAL" {
-			return errCancelled
+			return "", errCancelled
 		}
 		if err := backoff.Sleep(ctx, leaveLook); err != nil {
-			return err
+			return "", err
 		}
 	}
-	return nil
+	return warning, nil
+}
+
+// prepareLeave delivers what this node owes, as far as it can. Unless "force" is set, it then checks that the node can be spared.
+func (mb *membership) prepareLeave(ctx context.Context, force bool) error {
+	var failed error
+	for {
+		// The checks need the ring and the replication that the decommission will meet, so they run again after it has waited for its turn.
+		if err := mb.checkReplicasRemain(force); err != nil {
+			return err
+		}
+		before := mb.metadata()
+		o, err := mb.awaitTurn(ctx, &metadata.MoveStep{Action: metadata.Leave, Node: mb.self.ID})
+		if err != nil || o.Refused != "" { // beginStep reports a refusal
+			return err
+		}
+		if failed = mb.debts.Settle(ctx); mb.metadata().Shifted == before.Shifted {
+			break
+		}
+	}
+	keyspaces := mb.copyCheck(mb.metadata()).LastCopies(mb.self.ID)
+	if force || len(keyspaces) == 0 {
+		return nil
+	}
+	reason := "nodetool status shows why it cannot hand them over"
+	if failed != nil {
+		reason = "Handing them over has failed: " + failed.Error()
+	}
+	return admin.Refused("Unsupported operation: This node may hold the last copy of rows in these keyspaces: %s. %s. "+
+		"Perform a forceful decommission to ignore.", strings.Join(keyspaces, ", "), reason)
+}
+
+// warnOfLastCopies logs and returns the warning that a departing node takes rows of some keyspaces along.
+func (mb *membership) warnOfLastCopies(node schema.UUID, keyspaces []string) string {
+	warning := metadata.LastCopyWarning(node, keyspaces)
+	if warning != "" {
+		mb.opts.Log.Warn(warning)
+	}
+	return warning
 }
 
 // checkReplicasRemain checks that this node can leave. It returns an error if the remaining nodes would be fewer than a keyspace's
-// replication factor. The parameter "force" turns the check off.
+// replication factor. A system keyspace counts only if it would lose its last replica. The parameter "force" turns the check off.
 func (mb *membership) checkReplicasRemain(force bool) error {
 	s := mb.state.Load()
+	stranded := mb.copyCheck(s.meta).Stranded(s.meta.ShiftsWithout(mb.self.ID))
 	near := sliceutil.Count(s.topology.Nodes(), func(x *ring.Node) bool { return x.DC == mb.self.DC && len(x.Tokens) > 0 })
 	for name, p := range s.placements.All() {
-		if p.Strategy.Kind == ring.Local || p.Strategy.Kind == ring.Everywhere || schema.IsSystem(name) {
+		if p.Strategy.Kind == ring.Local || p.Strategy.Kind == ring.Everywhere || schema.IsSystem(name) && (s.topology.Size() < 2 || !slices.Contains(stranded, name)) {
 			continue
 		}
 		nodes := s.topology.Size()
@@ -158,14 +201,7 @@ func (mb *membership) beginStep(ctx context.Context, step *metadata.MoveStep) er
 		return admin.Failed("%v", err)
 	}
 	for {
-		var o metadata.Outcome
-		err := mb.awaitMetadata(ctx, func(s *metadata.State) bool {
-			logged := o.Refused
-			if o = s.Try(step); o.Stale && o.Refused != logged {
-				mb.opts.Log.Info("Waiting to "+string(step.Action), slog.String("reason", o.Refused))
-			}
-			return !o.Stale
-		})
+		o, err := mb.awaitTurn(ctx, step)
 		if err == nil && o.Refused == "" {
 			o, err = mb.proposeStep(ctx, step)
 		}
@@ -184,22 +220,36 @@ func (mb *membership) beginStep(ctx context.Context, step *metadata.MoveStep) er
 	}
 }
 
+// awaitTurn waits until no move or cleanup conflicts with a step, and returns the outcome that the step would then have.
+func (mb *membership) awaitTurn(ctx context.Context, step *metadata.MoveStep) (o metadata.Outcome, err error) {
+	err = mb.awaitMetadata(ctx, func(s *metadata.State) bool {
+		logged := o.Refused
+		if o = s.Try(step); o.Stale && o.Refused != logged {
+			mb.opts.Log.Info("Waiting to "+string(step.Action), slog.String("reason", o.Refused))
+		}
+		return !o.Stale
+	})
+	return o, err
+}
+
 // removeDead declares a node dead, and waits until the node has been removed from the ring.
-func (mb *membership) removeDead(ctx context.Context, id schema.UUID, force bool) error {
+func (mb *membership) removeDead(ctx context.Context, id schema.UUID, force bool) (warning string, err error) {
+	keyspaces := mb.copyCheck(mb.metadata()).LastCopies(id)
 	if err := mb.beginStep(ctx, &metadata.MoveStep{Action: metadata.Remove, Node: id, Force: force}); err != nil {
-		return err
+		return "", err
 	}
+	warning = mb.warnOfLastCopies(id, keyspaces)
 	if err := mb.awaitMetadata(ctx, func(s *metadata.State) bool { return !s.IsLost(id) }); err != nil || mb.metadata().Node(id) == nil {
-		return err
+		return warning, err
 	}
-	return errCancelled
+	return "", errCancelled
 }
 
 // RemoveNode implements admin.Mover. Source: StorageService.removeNode.
-func (mb *membership) RemoveNode(ctx context.Context, id string) error {
+func (mb *membership) RemoveNode(ctx context.Context, id string) (warning string, err error) {
 	x, err := mb.findDead(func(x *ring.Node) bool { return uuidText(x.ID) == strings.ToLower(id) })
 	if err != nil {
-		return err
+		return "", err
 	}
 	return mb.removeDead(ctx, x.ID, false)
 }
@@ -246,25 +296,30 @@ func removals(s *metadata.State) (out []schema.UUID) {
 	return out
 }
 
-// ForceRemoval implements admin.Mover. It completes the pending removals without copying their data, so a full repair must restore the
-// missing copies afterwards.
-func (mb *membership) ForceRemoval(ctx context.Context) error {
+// ForceRemoval implements admin.Mover. It completes the pending removals without copying their data. The remaining replicas then owe the
+// missing copies.
+func (mb *membership) ForceRemoval(ctx context.Context) (warning string, err error) {
 	ids := removals(mb.metadata())
 	if len(ids) == 0 {
-		return admin.Failed("No tokens to force removal on, call 'removenode' first")
+		return "", admin.Failed("No tokens to force removal on, call 'removenode' first")
 	}
 	var group errgroup.Group
-	for _, id := range ids {
-		group.Go(func() error { return mb.removeDead(ctx, id, true) })
+	warnings := make([]string, len(ids))
+	for i, id := range ids {
+		group.Go(func() (err error) {
+			warnings[i], err = mb.removeDead(ctx, id, true)
+			return err
+		})
 	}
-	return group.Wait()
+	err = group.Wait()
+	return strings.TrimSpace(strings.Join(warnings, " ")), err
 }
 
 // Assassinate implements admin.Mover.
-func (mb *membership) Assassinate(ctx context.Context, address string) error {
+func (mb *membership) Assassinate(ctx context.Context, address string) (warning string, err error) {
 	x, err := mb.findDead(func(x *ring.Node) bool { return isNamed(x, address) })
 	if err != nil {
-		return err
+		return "", err
 	}
 	return mb.removeDead(ctx, x.ID, true)
 }

@@ -130,7 +130,7 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.Truncator.sendViewUpdates, FailWrites: n.opts.FailWrites,
 		TruncatedOn: n.Truncator.emptiedOn, CountOn: n.countOn, PeerRoundsOutlastTruncate: n.clock.PeerLacksClockReports, Remade: n.Truncator.remade, Alive: n.alive,
 		Transactions: n.transactions.voterOptions(), HasTransactions: n.hasTransactions, Stuck: stuck.New(time.Now, n.opts.Log),
-		Lone: n.Refills.missed.lone, Hinted: n.Refills.missed.uncoordinated,
+		Lone: n.Refills.missed.lone, Hinted: n.Refills.missed.uncoordinated, Owes: n.Members.owes,
 	}
 	if n.opts.Peers == nil {
 		options.Send = nil // a node without peers keeps all view rows, even if an imported keyspace has no replica yet
@@ -165,6 +165,7 @@ func (n *Node) install(engine *storage.Engine, local *replica.Replica, last *man
 	n.engine, n.replica = engine, local
 	n.transactions.assemble()
 	n.Feeds.start()
+	n.Members.debts = n.Members.newDebtKeeper()
 	n.Members.data, n.Refills.filler = n.Members.newMoverData(n.Refills.checkNoGaps), n.Refills.newFiller(n.Repairs.refilled)
 	n.opened.Store(engine)
 	err = n.loadSystemTables()
@@ -207,6 +208,7 @@ func (n *Node) startWork(engine *storage.Engine, stats *storage.Stats) error {
 		n.Tables.refreshAtStart(t)
 	}
 	if n.Refills.startRefills(); n.peers != nil {
+		n.background.Go(n.Members.settleDebts)
 		n.background.Go(n.Tables.dropAllForeign)
 		n.background.Go(n.Tables.imports.run)
 	}

@@ -24,7 +24,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	o := &n.opts
 	r := metadata.Register{
 		Cluster: o.ClusterName, Partitioner: o.Partitioner.Class(), NumTokens: o.NumTokens, Copies: o.TokensForRF, Format: format.Newest,
-		Node: metadata.NodeRecord{Internode: o.Internode, Native: o.Native, DC: o.DC, Rack: o.Rack},
+		Node: metadata.NodeRecord{Internode: o.Internode, Native: o.Native, DC: o.DC, Rack: o.Rack}, SettlesDebts: true,
 	}
 	for _, s := range o.InitialTokens {
 		t, err := o.Partitioner.Parse(s)
@@ -35,7 +35,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	}
 	m := metadata.Options{
 		FS: o.FS, Path: path.Join(o.Dir, metadataName), Folder: n.folder, Base: schema.NewSnapshot(system.Keyspaces()...), Self: r, Applied: n.applied,
-		HasData: n.hasData, NoPeers: o.Peers == nil, Wall: n.clock.Wall, Log: o.Log,
+		HasData: n.hasData, ChecksLogins: o.ChecksLogins, NoPeers: o.Peers == nil, Wall: n.clock.Wall, Log: o.Log,
 		Writes: func() uint64 {
 			if e := n.opened.Load(); e != nil {
 				return e.Writes()

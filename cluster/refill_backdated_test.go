@@ -113,7 +113,7 @@ func TestMoveSpreadsBackdated(t *testing.T) {
 		m.next = m.ahead
 		m.add()
 		m.awaitUp()
-		m.must(n.Members.Decommission(m.t.Context(), false))
+		m.must(errorOf(n.Members.Decommission(m.t.Context(), false)))
 		m.expect(0, backdatedKeys, 7, m.nodes[:2]...)
 	})
 }

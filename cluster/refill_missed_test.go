@@ -183,7 +183,7 @@ func TestMissedWriteStaysDeleted(t *testing.T) {
 func (m *months) handOver(n *Node) *Node {
 	m.add()
 	m.awaitUp()
-	m.must(n.Members.Decommission(m.t.Context(), false))
+	m.must(errorOf(n.Members.Decommission(m.t.Context(), false)))
 	m.kill(n)
 	m.jump(11 * day)
 	return sliceutil.Find(m.nodes, func(x *Node) bool { return m.values(x)[0] == 7 })

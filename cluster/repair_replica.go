@@ -391,5 +391,8 @@ func (rs *repairService) purgeLimit(t *schema.Table) (from int64, shared bool) {
 		// No tombstone is purged during a migration. The rows that a tombstone hides may still arrive from the origin cluster.
 		from = 0
 	}
+	if rs.metadata().KeepsTombstones(t.Keyspace) {
+		from = 0
+	}
 	return max(feed.PurgeLimit(rs.metadata(), rs.self.ID, t, from), row.LongAgo+1), shared
 }

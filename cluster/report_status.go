@@ -20,6 +20,9 @@ func (rep *reporter) Status(keyspace string) (admin.Status, error) {
 			out.Note = "Non-system keyspaces don't have the same replication settings, effective ownership information is meaningless"
 		}
 	}
+	if rep.opened.Load() != nil {
+		out.Owed = rep.members.debts.Describe()
+	}
 	var shares map[*ring.Node]float64
 	if p := s.placements.Of(keyspace); p != nil && p.Strategy.Kind == ring.Local {
 		out.Note = "Ownership values for keyspaces with LocalStrategy are meaningless"

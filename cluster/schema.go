@@ -100,11 +100,11 @@ func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot
 		if err != nil {
 			return schema.Result{}, cql.Invalidf("All nodes must know this kind of schema before it is first used, but %v", err)
 		}
-		spread, warnings := ss.needsMove(res.Change)
-		res.Warnings = append(res.Warnings, warnings...)
+		plan := ss.planReplication(old.meta, res.Change)
+		res.Warnings = append(res.Warnings, plan.warnings...)
 		c := &metadata.Command{ID: ss.TimeUUID(), Schema: &metadata.SchemaChange{
 			Base: old.snapshot.Epoch, Change: schema.AppendChange(nil, res.Change), Events: res.Events, Step: step,
-		}, Spread: spread && ss.HasPeers()} // a single node has nothing to copy, and may have no mover
+		}, Spread: plan.spread && ss.HasPeers()} // a single node has nothing to copy, and may have no mover
 		if put, ok := res.Change.(*schema.PutTable); ok && old.snapshot.ByID.At(put.Table.ID) == nil && put.Table.ID != fresh {
 			c.Schema.Reuses = &put.Table.ID
 		}
@@ -133,6 +133,7 @@ func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot
 			return schema.Result{}, cql.Serverf("%s", o.Refused)
 		}
 		res.Warnings = append(res.Warnings, ss.awaitPeers(o.Epoch)...)
+		ss.updateReturning(ctx, plan.returning)
 		return res, ss.awaitIndexes(ctx)
 	}
 }
@@ -280,27 +281,4 @@ func checkNewTable(s *schema.Snapshot, env *schema.Env, t *schema.Table) error {
 		return admin.Refused("the base table of %s.%s does not exist", t.Keyspace, t.Name)
 	}
 	return nil
-}
-
-// needsMove reports whether a schema change must start a move, which copies data to the new replicas. It returns a warning if the move
-// needs a node that is down.
-//
-// A change that only removes replicas starts no move while a node is down, and so takes effect at once. Operators make such a change in
-// order to keep working without the nodes that are down.
-func (ss *schemaService) needsMove(c schema.Change) (spread bool, warnings []string) {
-	s := ss.metadata()
-	shifts := s.ShiftsBy(c)
-	all := shifts.Nodes(func(x *ring.Shift) []*ring.Node { return slices.Concat(x.Old, x.New) })
-	down := slices.IndexFunc(all, func(x *ring.Node) bool { return !ss.alive(x) })
-	switch {
-	case len(all) > 0 && ss.meta.CanMove(ss.livePeers()) != nil:
-		return false, []string{"Some nodes run an earlier version, so no data are moved. Upgrade them, and run nodetool repair --full on each node."}
-	case down < 0:
-		return len(all) > 0, nil
-	case len(shifts.Nodes((*ring.Shift).Gainers)) == 0 && !s.MustSpread(c):
-		return false, []string{fmt.Sprintf("Node %v is down, so no data are moved. When it is back, run nodetool repair --full and then "+
-			"nodetool cleanup on each node.", all[down].Internode)}
-	}
-	return true, []string{fmt.Sprintf("Node %v is down. Reads use the old replicas until the new ones have their data, which may need that node.",
-		all[down].Internode)}
 }

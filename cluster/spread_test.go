@@ -82,19 +82,18 @@ func TestSpread(t *testing.T) {
 	})
 }
 
-// TestSpreadWithoutNode changes the replication while a node is down. Fewer copies take effect at once. More copies wait
+// TestSpreadWithoutNode raises the replication while a node is down. Copies on nodes that lack the rows wait
 // for the node, or for its removal, and reads stay with the replicas that have the rows.
 func TestSpreadWithoutNode(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		d := newDiverging(t, nil)
 		n, victim := d.nodes[0], d.nodes[2]
 		d.put(0, 100, 1, d.nodes...)
+		d.must(replicate(t, n, 2))
+		harness.Await(t, "the third copies are gone", func() bool { return n.metadata().AtRest() && len(n.metadata().Unclean) == 0 })
 		d.kill(victim)
 		d.awaitUp()
 		copies := func() int { return n.state.Load().placements.Of("k").Strategy.Factor }
-		if d.must(replicate(t, n, 2)); copies() != 2 {
-			t.Errorf("%d copies after the reduction", copies())
-		}
 		d.must(replicate(t, n, 3))
 		harness.Await(t, "the move waits", func() bool { return n.metadata().Moves[0].Phase == metadata.Moving })
 		for k := range 100 {
@@ -102,7 +101,7 @@ func TestSpreadWithoutNode(t *testing.T) {
 				t.Fatalf("key %d with %d copies", k, copies())
 			}
 		}
-		d.must(n.Members.Assassinate(t.Context(), victim.self.Internode.String()))
+		d.must(errorOf(n.Members.Assassinate(t.Context(), victim.self.Internode.String())))
 		harness.Await(t, "the keyspace follows", func() bool { return n.metadata().AtRest() && copies() == 3 })
 	})
 }

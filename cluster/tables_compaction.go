@@ -313,22 +313,6 @@ func (ops *tableOps) CompactionThresholds(t *schema.Table) (low, high int, err e
 	return low, high, nil
 }
 
-// Cleanup implements admin.Compactor. A cleanup also runs automatically after each ring change.
-func (ops *tableOps) Cleanup(ctx context.Context, jobs int, tables []*schema.Table) error {
-	if _, err := ops.compactions(); err != nil {
-		return err
-	}
-	for _, t := range tables {
-		if err := ops.awaitReplication(ctx, t.Keyspace); err != nil {
-			return err
-		}
-	}
-	if len(ops.metadata().Moves) > 0 {
-		return admin.Failed("Node is involved in cluster membership changes. Not safe to run cleanup.")
-	}
-	return ops.members.data.Clean(ctx, tables, jobs)
-}
-
 // ForceCompact implements admin.Compactor.
 func (ops *tableOps) ForceCompact(ctx context.Context, t *schema.Table, keys []string) error {
 	m, err := ops.compactions()

@@ -166,12 +166,10 @@ func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 		found = found || share > 0 || err != nil
 	})
 	if found {
-		log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name))
-		if o := ops.opts.Snapshots; o.Auto {
-			tag := fmt.Sprintf("imported-%d-%s", ops.engine.Snapshots().Stamp(time.Now()), t.Name)
-			log, err = log.With(slog.String("snapshot", tag)), ops.engine.Snapshots().Take(ctx, tag, ops.snapshotOptions(o.AutoTTL), t.ID)
-		}
-		if err == nil {
+		// The snapshot does not depend on auto_snapshot, because nobody has asked for this removal, and the import has moved its files.
+		tag := fmt.Sprintf("imported-%d-%s", ops.engine.Snapshots().Stamp(time.Now()), t.Name)
+		log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
+		if err = ops.engine.Snapshots().Take(ctx, tag, ops.snapshotOptions(ops.opts.Snapshots.AutoTTL), t.ID); err == nil {
 			log.Warn("The imported SSTables have rows of which this node is no replica. It removes them; helenus sstable load sends rows to their replicas")
 			err = ops.members.data.Clean(ctx, []*schema.Table{t}, 0)
 		}

@@ -29,8 +29,8 @@ type Compactor interface {
 	AutoCompaction(t *schema.Table) (bool, error)
 	// CompactionThresholds returns min_threshold and max_threshold of a table.
 	CompactionThresholds(t *schema.Table) (low, high int, err error)
-	// Cleanup removes the data of token ranges that the node no longer owns.
-	Cleanup(ctx context.Context, jobs int, tables []*schema.Table) error
+	// Cleanup removes the data of token ranges that the node no longer owns. The warning names the rows that stay because they are owed.
+	Cleanup(ctx context.Context, a CleanupArguments, tables []*schema.Table) (warning string, err error)
 	// ForceCompact compacts the SSTables that hold the given partition keys, ignoring gc_grace_seconds.
 	ForceCompact(ctx context.Context, t *schema.Table, keys []string) error
 }
@@ -52,7 +52,7 @@ var (
 	GetConcurrentCompactorsVerb = query("getconcurrentcompactors", harmless, getCompactors)
 	SetConcurrentCompactorsVerb = command("setconcurrentcompactors", 0, setCompactors)
 	GetCompactionThresholdVerb  = query("getcompactionthreshold", harmless, compactionThresholds)
-	CleanupVerb                 = command("cleanup", detached|undrained, cleanup).offered("Triggers the immediate cleanup of keys no longer belonging to a node. By default, clean all keyspaces")
+	CleanupVerb                 = warningCommand("cleanup", detached|undrained, cleanup).offered("Triggers the immediate cleanup of keys no longer belonging to a node. By default, clean all keyspaces")
 	ForceCompactVerb            = command("forcecompact", detached|undrained, forceCompact)
 	RecompressSSTablesVerb      = command("recompress_sstables", detached|undrained, rewrite("recompress_sstables"))
 )
@@ -137,15 +137,22 @@ func compactionThresholds(_ context.Context, n Compactor, a TableArguments) (Thr
 // CleanupArguments are the arguments of cleanup.
 type CleanupArguments struct {
 	Names
-	Jobs int `json:"jobs,omitempty" flag:"-j --jobs" help:"Number of sstables to work on simultanously, 0 to use all available compaction threads"`
+	Jobs        int  `json:"jobs,omitempty" flag:"-j --jobs" help:"Number of sstables to work on simultanously, 0 to use all available compaction threads"`
+	GiveUpOwed  bool `json:"give_up_owed,omitempty" flag:"--give-up-owed" help:"Also remove the rows that this node still owes to their owners. They may be the last copy"`
+	DeliverOwed bool `json:"deliver_owed,omitempty" flag:"--deliver-owed" help:"Also deliver the owed rows that an earlier version has left. Deleted rows may come back"`
 }
 
-func cleanup(ctx context.Context, n Compactor, a CleanupArguments) error {
+func cleanup(ctx context.Context, n Compactor, a CleanupArguments) (warning string, err error) {
 	tables, err := a.find(n.Schema(), Failed)
-	if err != nil {
-		return err
+	switch {
+	case err != nil:
+		return "", err
+	case a.GiveUpOwed && a.DeliverOwed:
+		return "", Argument("--give-up-owed and --deliver-owed exclude each other")
+	case (a.GiveUpOwed || a.DeliverOwed) && len(a.Tables) > 0:
+		return "", Argument("Rows are owed by keyspace, so --give-up-owed and --deliver-owed take no tables")
 	}
-	return n.Cleanup(ctx, a.Jobs, tables)
+	return n.Cleanup(ctx, a, tables)
 }
 
 // ForceCompactArguments are the arguments of forcecompact.

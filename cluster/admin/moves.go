@@ -2,18 +2,19 @@ package admin
 
 import "context"
 
-// Mover has the methods behind the admin operations that change the ring.
+// Mover has the methods behind the admin operations that change the ring. A warning of these methods names the keyspaces whose last
+// copy may have left with a node.
 type Mover interface {
 	// Decommission takes this node out of the ring, and returns when other nodes have its data. If the parameter "force" is true, the ring
 	// may shrink below the replication factor.
-	Decommission(ctx context.Context, force bool) error
+	Decommission(ctx context.Context, force bool) (warning string, err error)
 	// RemoveNode removes a dead node, and returns when its data are re-replicated. The method Removal reports the progress of a removal.
 	// The method ForceRemoval finishes a removal without waiting for the data.
-	RemoveNode(ctx context.Context, id string) error
+	RemoveNode(ctx context.Context, id string) (warning string, err error)
 	Removal() string
-	ForceRemoval(ctx context.Context) error
+	ForceRemoval(ctx context.Context) (warning string, err error)
 	// Assassinate removes a dead node from the ring without re-replicating its data.
-	Assassinate(ctx context.Context, address string) error
+	Assassinate(ctx context.Context, address string) (warning string, err error)
 	// Join adds the node to the ring, if it was started with the setting join_ring: false.
 	Join(ctx context.Context) error
 	// ResumeBootstrap retries a failed bootstrap stream at once, and waits until the node has joined. It returns false if the node is not
@@ -38,9 +39,9 @@ var (
 	RebuildVerb             = command("rebuild", detached|reachable, rebuild)
 	GetStreamThroughputVerb = query("getstreamthroughput", harmless, getStreamThroughput)
 	SetStreamThroughputVerb = command("setstreamthroughput", 0, setStreamThroughput)
-	DecommissionVerb        = command("decommission", detached|reachable, decommission)
+	DecommissionVerb        = warningCommand("decommission", detached|reachable, decommission)
 	RemoveNodeVerb          = query("removenode", logged|detached, removeNode)
-	AssassinateVerb         = command("assassinate", detached|reachable, assassinate).offered("Forcefully remove a dead node without re-replicating any data. Use as a last resort if you cannot removenode")
+	AssassinateVerb         = warningCommand("assassinate", detached|reachable, assassinate).offered("Forcefully remove a dead node without re-replicating any data. Use as a last resort if you cannot removenode")
 )
 
 // DecommissionArguments are the arguments of decommission.
@@ -48,7 +49,7 @@ type DecommissionArguments struct {
 	Force bool `json:"force,omitempty"`
 }
 
-func decommission(ctx context.Context, n Mover, a DecommissionArguments) error {
+func decommission(ctx context.Context, n Mover, a DecommissionArguments) (warning string, err error) {
 	return n.Decommission(ctx, a.Force)
 }
 
@@ -60,20 +61,24 @@ type RemoveArguments struct {
 // Removal is the answer to removenode.
 type Removal struct {
 	Status string `json:"status"`
+	Warned
 }
 
 func removeNode(ctx context.Context, n Mover, a RemoveArguments) (Removal, error) {
 	if a.Node == "status" {
-		return Removal{n.Removal()}, nil
+		return Removal{Status: n.Removal()}, nil
 	}
 	return whileAble(ctx, n, "removenode", reachable, func(ctx context.Context) (Removal, error) { return remove(ctx, n, a) })
 }
 
-func remove(ctx context.Context, n Mover, a RemoveArguments) (Removal, error) {
+func remove(ctx context.Context, n Mover, a RemoveArguments) (r Removal, err error) {
 	if a.Node == "force" {
-		return Removal{n.Removal()}, n.ForceRemoval(ctx)
+		r.Status = n.Removal()
+		r.Warning, err = n.ForceRemoval(ctx)
+	} else {
+		r.Warning, err = n.RemoveNode(ctx, a.Node)
 	}
-	return Removal{}, n.RemoveNode(ctx, a.Node)
+	return r, err
 }
 
 // AssassinateArguments are the arguments of assassinate.
@@ -81,7 +86,7 @@ type AssassinateArguments struct {
 	Address string `json:"address" param:"ip_address"`
 }
 
-func assassinate(ctx context.Context, n Mover, a AssassinateArguments) error {
+func assassinate(ctx context.Context, n Mover, a AssassinateArguments) (warning string, err error) {
 	return n.Assassinate(ctx, a.Address)
 }
 

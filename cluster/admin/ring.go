@@ -47,6 +47,8 @@ type Status struct {
 	// Effective is true if the ownership figures take replication into account. If it is false, the field Note gives the reason.
 	Effective bool   `json:"ownership_effective"`
 	Note      string `json:"note,omitempty"`
+	// Owed lists the rows that nodes keep because their owners may lack them.
+	Owed []Debt `json:"owed,omitempty"`
 	// Waits holds a message for each node that the cluster is waiting for. Each message names the command that ends the wait.
 	Waits []string `json:"waits,omitempty"`
 	// Clocks holds warnings if this node's clock is wrong, or if a peer's clock is more than a second off.

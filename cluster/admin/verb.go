@@ -81,6 +81,19 @@ func command[N, A any](name string, t traits, f func(context.Context, N, A) erro
 	return query(name, t|logged, func(ctx context.Context, n N, a A) (Nothing, error) { return Nothing{}, f(ctx, n, a) })
 }
 
+// Warned is the answer of a verb that has succeeded, but may have something to tell the operator.
+type Warned struct {
+	Warning string `json:"warning,omitempty"`
+}
+
+// warningCommand declares a verb that changes something on the node, and answers with at most a warning. Each call is logged.
+func warningCommand[N, A any](name string, t traits, f func(context.Context, N, A) (string, error)) Verb[A, Warned] {
+	return query(name, t|logged, func(ctx context.Context, n N, a A) (Warned, error) {
+		warning, err := f(ctx, n, a)
+		return Warned{warning}, err
+	})
+}
+
 // This function wraps the getter f so that it can be passed to the function "query". The getter takes only the node, and returns no error.
 func reading[N, R any](f func(N) R) func(context.Context, N, Nothing) (R, error) {
 	return func(_ context.Context, n N, _ Nothing) (R, error) { return f(n), nil }

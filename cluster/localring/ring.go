@@ -308,7 +308,7 @@ func (r *Ring) Add(ctx context.Context) (*Node, error) {
 func (r *Ring) Remove(ctx context.Context, x *Node) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if err := x.run.Node.Members.Decommission(ctx, false); err != nil {
+	if _, err := x.run.Node.Members.Decommission(ctx, false); err != nil {
 		return err
 	}
 	r.Nodes = slices.DeleteFunc(r.Nodes, func(y *Node) bool { return y == x })

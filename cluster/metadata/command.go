@@ -90,12 +90,23 @@ type Register struct {
 	Again bool `json:"again,omitempty"`
 	// Format is the newest storage format that the node supports. Releases whose format is 2 or lower do not set it.
 	Format format.Version `json:"format,omitempty"`
+	// SettlesDebts says that the node keeps and delivers the rows that it owes. Older versions ignore this field and the next two.
+	SettlesDebts bool `json:"settles_debts,omitempty"`
+	// Bare says that a new node copies nothing although the cluster may have data.
+	Bare bool `json:"bare,omitempty"`
+	// Report, unless nil, replaces the node's debts.
+	Report *DebtReport `json:"report,omitempty"`
 
 	// This flag is set if the node is registered without tokens, and enters the ring only later.
 	outside bool
 }
 
-func (r *Register) String() string { return fmt.Sprintf("node %s at %v", r.Node.ID, r.Node.Internode) }
+func (r *Register) String() string {
+	if r.Report != nil {
+		return fmt.Sprintf("node %s reports what it owes", r.Node.ID)
+	}
+	return fmt.Sprintf("node %s at %v", r.Node.ID, r.Node.Internode)
+}
 
 // SchemaChange is a change of the schema. The field Base is the epoch of the schema from which the change was computed. The change is
 // refused unless the schema is still at that epoch.
@@ -167,6 +178,7 @@ func (s *State) apply(c *Command) (*State, Outcome) {
 	o := Outcome{Command: c.ID, Epoch: next.Epoch}
 	if err == nil {
 		next.beginWaiting()
+		next.followDebts(s)
 		err = next.followFeeds(s)
 	}
 	if err != nil {
@@ -195,6 +207,8 @@ func (c *SchemaChange) apply(s *State) error {
 		placed := map[string]map[string]string{ks.Name: ks.Replication}
 		maps.Copy(placed, s.Placed)
 		s.Placed = placed
+	} else if ks != nil {
+		s.owe(s.ShiftsBy(change), s.uncopied)
 	}
 	if s.Schema, err = schema.Apply(s.Schema, change); err != nil {
 		return err
@@ -265,7 +279,15 @@ func (r *Register) apply(s *State) error {
 		nodes = append(nodes, n)
 		slices.SortFunc(nodes, func(a, b *ring.Node) int { return slices.Compare(a.ID[:], b.ID[:]) })
 	}
+	before := s.Topology
 	s.arrange(nodes)
+	if old < 0 && r.SettlesDebts { // a new node owes nothing
+		s.markAudited(n.ID)
+	}
+	if old < 0 && !r.outside {
+		s.oweAfterEntry(before, r)
+	}
+	r.Report.apply(s, n.ID)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -106,6 +107,9 @@ func (m *Machine) enter(s *search, c *census) {
 			"another address, or run nodetool removenode %v, and then start this one with --seeds %v",
 			addressTaken(own), c.Nodes[holder].ID, own, c.Nodes[holder].ID, c.seed))
 	case m.opts.JoinWithoutData && !m.opts.StayOutside && !replaces:
+		if r := s.command.Register; r != nil {
+			r.Bare = full || unknown
+		}
 		m.register(s, c.seed, c.discovery)
 	case len(old) > 0 && (full || replaces):
 		s.done(fmt.Errorf("%v cannot give a new node its share of the data: they run an earlier version, and are to be upgraded first", old))
@@ -181,6 +185,15 @@ func (m *Machine) replace(s *search, c *census) {
 		s.done(refuse("Cannot replace a live node (/%v)", m.opts.Replace.Addr()))
 	default:
 		s.command = &Command{ID: randomUUID(m.env.Rand()), Bootstrap: &Bootstrap{Register: m.opts.Self, Replaces: &named[dead]}}
+		if !m.opts.Replace.IsValid() {
+			u := &Unasked{Roles: m.opts.ChecksLogins}
+			for i := range c.Nodes {
+				if id := c.Nodes[i].ID; c.live[id] != nil {
+					u.Answered = append(u.Answered, id)
+				}
+			}
+			s.command.Bootstrap.Unasked = u
+		}
 		m.register(s, c.seed, c.discovery)
 	}
 }
@@ -222,7 +235,14 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 		// Retry if the command has to wait, or if another node has this node's address. By the next round, the other node may have moved
 		// to a new address. If it has not moved, the next round reports what the operator must do.
 		case o.Stale, o.Refused == addressTaken(m.place().Internode).Error():
-			m.opts.Log.Info("Waiting to join", slog.String("reason", o.Refused))
+			level := slog.LevelInfo
+			if b := s.command.Bootstrap; b != nil && b.Unasked != nil { // only an operator may be able to end this wait
+				level = slog.LevelWarn
+			}
+			if o.Refused != s.waitsFor {
+				s.waitsFor = o.Refused
+				m.opts.Log.LogAttrs(context.Background(), level, "Waiting to join", slog.String("reason", o.Refused))
+			}
 			// Retry with a new command ID, because the metadata log would repeat its refusal for the old ID.
 			m.joined, s.command = nil, m.registration()
 			m.again(s)

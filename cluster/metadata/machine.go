@@ -66,6 +66,8 @@ type Options struct {
 	// StayInDefaultRack applies to a new node that has a StableName. If all nodes of its data center are in rack1, the node joins rack1
 	// too, whatever rack it was given.
 	StayInDefaultRack bool
+	// ChecksLogins says that clients log in, so that the cluster needs its roles.
+	ChecksLogins bool
 	// HasData reports whether this node may hold data that a new node must copy.
 	HasData func(*schema.Snapshot) bool
 	// Joining, if set, receives the cluster id as soon as it is known, before any other request is sent.
@@ -347,6 +349,10 @@ func (m *Machine) listen() {
 		// The sender wants no reply, because it learns the outcome from the log.
 		if reply == nil {
 			m.offer(c, r.Body)
+			return
+		}
+		if reason := m.state.withheld(c.Bootstrap); reason != "" {
+			reply(json.Marshal(&Outcome{Command: c.ID, Refused: reason, Stale: true}))
 			return
 		}
 		m.propose(c, false, func(o Outcome) {

@@ -72,6 +72,11 @@ func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
 	}
 	before := s.ringOf(s.Topology.Nodes(), func(x *Move) bool { return x.ID != m.ID && done(x) })
 	after := s.ringOf(s.Topology.Nodes(), func(x *Move) bool { return x.ID == m.ID || done(x) })
+	return s.betweenRings(before, after)
+}
+
+// betweenRings returns the ranges of all keyspaces whose replicas differ between two rings.
+func (s *State) betweenRings(before, after *ring.Topology) Shifts {
 	out, byReplication := Shifts{}, Shifts{}
 	for name, ks := range s.Schema.Keyspaces.All() {
 		r := s.replication(ks)
@@ -122,6 +127,18 @@ func (s *State) ShiftsBy(c schema.Change) Shifts {
 		return nil
 	}
 	return Shifts{ks.Name: s.between(s.Topology, s.Topology, s.replication(ks), to)}
+}
+
+// ShiftsWithout returns the ranges whose replicas would change if a node left the ring.
+func (s *State) ShiftsWithout(node schema.UUID) Shifts {
+	after := ring.New(edited(s.Topology.Nodes(), node, func(n *ring.Node) { n.Tokens = nil }))
+	shifts := s.betweenRings(s.Topology, after)
+	for _, m := range s.Moves {
+		if m.Keyspace != "" && switched(m) { // this change of a replication can no longer be cancelled
+			shifts[m.Keyspace] = s.between(s.Topology, after, m.Replication, m.Replication)
+		}
+	}
+	return shifts
 }
 
 // Nodes calls the callback "role" for each range whose replicas change, and collects the nodes that it returns. The result is sorted by ID

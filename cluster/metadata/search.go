@@ -50,7 +50,9 @@ func (m *Machine) claim() claim {
 
 // search is the state of a new node that looks for its cluster.
 type search struct {
-	began time.Time
+	// waitsFor is the logged reason why the cluster has put this node off.
+	waitsFor string
+	began    time.Time
 	// callers holds the addresses of members of any cluster that have called this node.
 	callers []netip.AddrPort
 	// This flag is set once the cluster is known to exist. This node must then not found a new one.

@@ -34,6 +34,7 @@ type State struct {
 	Topology *ring.Topology
 	Schema   *schema.Snapshot
 	Motion
+	HandOvers
 	// Generation counts how often the log was restarted, for example by an operator after a majority of the voters was lost.
 	Generation uint64
 	// Reused has an entry for each table that was created with a given id instead of a new one, as in a restore. The value is the schema's
@@ -97,6 +98,7 @@ type stateRecord struct {
 
 	Migration Migration `json:"migration,omitzero"`
 	Feeds     []*Feed   `json:"feeds,omitempty"`
+	HandOvers HandOvers `json:"hand_overs,omitzero"`
 }
 
 // NodeRecord is a node in JSON, as commands and snapshots hold it.
@@ -130,7 +132,7 @@ func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 // encode encodes the state. decodeState decodes the result.
 func (s *State) encode() ([]byte, error) {
 	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes.all(), Motion: s.Motion, Reused: s.Reused}
-	r.Format, r.Migration, r.Feeds = s.Format, s.Migration, s.Feeds
+	r.Format, r.Migration, r.Feeds, r.HandOvers = s.Format, s.Migration, s.Feeds, s.HandOvers
 	r.Nodes = sliceutil.Append(r.Nodes, s.Topology.Nodes(), func(n *ring.Node) NodeRecord { return recordOf(n, s.partitioner) })
 	r.Schema = sliceutil.Append(r.Schema, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	return json.Marshal(&r)
@@ -148,6 +150,7 @@ func decodeState(b []byte, base *schema.Snapshot) (*State, error) {
 	}
 	s := &State{Epoch: r.Epoch, Generation: r.Generation, Cluster: r.Cluster, partitioner: p, outcomes: outcomes{}.with(r.Outcomes...), Motion: r.Motion, Reused: r.Reused}
 	s.Format, s.Migration, s.Feeds = r.Format, r.Migration, sliceutil.Append(nil, r.Feeds, (*Feed).Clone) // a clone has a Memo
+	s.HandOvers = r.HandOvers
 	nodes := make([]*ring.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		if nodes[i], err = r.Nodes[i].node(p); err != nil {

@@ -72,6 +72,8 @@ type Bootstrap struct {
 	Register
 	// Replaces is the dead node whose tokens the new node will take, or nil.
 	Replaces *schema.UUID `json:"replaces,omitempty"`
+	// Unasked is set if the new node replaces the dead one only because it has the same stable name. Older versions ignore it.
+	Unasked *Unasked `json:"unasked,omitempty"`
 }
 
 func (b *Bootstrap) String() string {
@@ -192,14 +194,13 @@ func (s *State) remove(n *ring.Node, force bool) error {
 // switched to the new replicas. The canceled moves might otherwise wait for the dead node forever, and restoring the dead node's replicas
 // takes priority. Canceled joins and keyspace moves restart by themselves later.
 func (s *State) declare(l Lost) {
+	l.Final = s.find(switched) != nil
+	s.Lost = append(s.Lost, l)
 	for _, m := range slices.Clone(s.Moves) {
-		if switched(m) {
-			l.Final = true
-		} else if !s.restores(m) {
+		if !switched(m) && !s.restores(m) {
 			s.end(m)
 		}
 	}
-	s.Lost = append(s.Lost, l)
 }
 
 // This method reports whether a move restores the replicas of a dead node, by removing or by replacing that node.
@@ -294,6 +295,7 @@ func (step *MoveStep) advance(s *State) error {
 // This method removes a move from the state. If reads have already switched to the new replicas, the move is completed. Otherwise it is
 // canceled.
 func (s *State) end(m *Move) {
+	s.oweAfterMove(m)
 	surplus := (*ring.Shift).Gainers
 	if switched(m) {
 		surplus = (*ring.Shift).Losers

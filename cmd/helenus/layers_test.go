@@ -77,7 +77,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/origin": "cluster/admin cluster/ring cql cql/schema internal/socket cql/token cql/types planner planner/exec storage/request " +
 		"storage/row",
 	"cluster": "cluster/admin cluster/history cql/statements cluster/checkup cluster/foreign cluster/hint cluster/internal/autorepair cluster/internal/clock " +
-		"cluster/internal/coordinator cluster/internal/gossip cluster/internal/loop cluster/internal/mover " +
+		"cluster/internal/coordinator cluster/internal/gossip cluster/internal/handover cluster/internal/loop cluster/internal/mover " +
 		"cluster/internal/backdated cluster/internal/missed cluster/internal/refill cluster/internal/replica cluster/internal/sampling cluster/internal/stuck " +
 		"cluster/internal/tableevents cluster/internal/tracing cluster/internal/transaction cluster/messaging cluster/metadata " +
 		"cluster/metrics cluster/ring cluster/stream cluster/system cql cql/guardrail internal/latency cql/schema cql/token cql/types " +
@@ -100,6 +100,8 @@ var allowedImports = map[string]string{
 	"cluster/internal/tableevents": "cluster/internal/autorepair cluster/internal/clock cluster/internal/coordinator cluster/internal/replica cluster/ring " +
 		"cluster/internal/missed cql/schema cql/token storage storage/answer storage/request storage/row",
 	"cluster/internal/autorepair": "cluster/ring cql/schema cql/token",
+	"cluster/internal/handover": "cluster/admin cluster/internal/autorepair cluster/internal/coordinator cluster/metadata cluster/ring cql/schema " +
+		"cql/token storage",
 	"cluster/internal/mover": "cluster/internal/coordinator cluster/internal/refill cluster/messaging cluster/metadata cluster/ring cluster/stream " +
 		"cql/schema cql/token storage storage/vfs",
 	"cluster/internal/replica": "cluster/hint cluster/internal/coordinator cluster/internal/paxos cluster/internal/refill cluster/internal/stuck " +

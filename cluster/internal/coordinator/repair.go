@@ -42,6 +42,8 @@ type Repair struct {
 	Preview bool
 	// Pull makes the repair write only to this node. The other replicas serve as sources.
 	Pull bool
+	// Push makes the repair write only to the other nodes.
+	Push bool
 	// Only is a filter. It can limit the search for differences to either the repaired or the unrepaired data.
 	Only request.RepairState
 	// Since is a write timestamp. If it is positive, the repair covers only data with this timestamp or a higher one.
@@ -369,7 +371,7 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 	}
 	lacks := make([][]request.Mutation, len(r.nodes))
 	for i, n := range r.nodes {
-		if r.Pull && !r.c.isSelf(n) {
+		if self := r.c.isSelf(n); r.Pull && !self || r.Push && self {
 			continue
 		}
 		own := sliceutil.Append(nil, parts, func(a *answer.Answer) *answer.Answer { return a.Pick(func(e answer.Element) bool { return has[i][e] }) })

@@ -51,6 +51,8 @@ type Part struct {
 	Since int64
 	// Among is a function that selects the replicas that take part. If it is nil, all replicas take part.
 	Among func(replicas []*ring.Node) ([]*ring.Node, error)
+	// Push makes the repair write only to the other nodes.
+	Push bool
 }
 
 func (p *Part) keys() request.KeyRange {
@@ -393,7 +395,7 @@ func (s *sweep) reconcile(ctx context.Context, j job, hasty bool) error {
 	part, at := &s.Parts[j.part], j.keys.Start.Token
 	what := &Repair{
 		Table: part.Table, Range: j.keys, Among: part.Among, Lane: s.Lane, Preview: s.Preview, Pull: s.Pull, Only: s.Only, Tally: s.Tally,
-		Since: part.Since, hasty: hasty, heard: s.window.heard,
+		Since: part.Since, Push: part.Push, hasty: hasty, heard: s.window.heard,
 	}
 	reach := func(to token.Token) {
 		s.reach(at, to)

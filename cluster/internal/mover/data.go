@@ -57,6 +57,8 @@ type Data struct {
 	Gaps *refill.Gaps
 	// Learner returns a new Learner. It is called once for each call of Copy.
 	Learner func() Learner
+	// Audit returns when the metadata have all debts of this node. Before that, "not owned" does not mean that the owner has a row.
+	Audit   func(context.Context) error
 	Streams *stream.Service
 	// Sessions is how many streams are open at once.
 	Sessions int
@@ -130,6 +132,9 @@ type piece struct {
 
 // Copy copies the data that this node needs for a move, and returns when they are durable.
 func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) error {
+	// A cleanup that began before the move may still remove rows of the gained ranges. The copy must not count on those rows.
+	d.cleaning.Lock()
+	d.cleaning.Unlock() //nolint:staticcheck // the lock is only waited for
 	pieces, err := d.prepare(ctx, s, m)
 	if err != nil {
 		return err
@@ -146,7 +151,7 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	rest := &coordinator.Sweep{Pull: true, Window: d.Window}
+	rest := &coordinator.Sweep{Parts: d.owedParts(s, m), Pull: true, Window: d.Window}
 	for _, p := range pieces {
 		if p.streamed {
 			p.sources = p.sources[1:]
@@ -163,6 +168,28 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	}
 	d.Log.Info("This node has its share of the data", slog.String("operation", string(m.Kind)))
 	return nil
+}
+
+// owedParts returns the ranges of a move that this node also copies from nodes that owe their rows. The move does not wait for such a node
+// if it is down, because its debt stays.
+func (d *Data) owedParts(s *metadata.State, m *metadata.Move) (parts []coordinator.Part) {
+	shifts := s.Shifts(m)
+	for _, t := range sorted(d.Engine.Tables()) {
+		for _, debt := range s.Debts[t.Keyspace] {
+			holder := s.Node(debt.Holder)
+			if debt.Stage != metadata.Owed || holder.ID == d.Self || !d.usable(s, holder) {
+				continue
+			}
+			for _, x := range shifts[t.Keyspace] {
+				for _, r := range (token.Ranges{x.Range}).Within(debt.Ranges) {
+					if ring.Has(x.Takers(), d.Self) {
+						parts = append(parts, coordinator.Part{Table: t, Range: r, Among: d.Coordinator.PullFrom([]*ring.Node{holder})})
+					}
+				}
+			}
+		}
+	}
+	return parts
 }
 
 // spreadBackdated gives the staying replicas the rows with old timestamps that only a leaving replica had. Only that replica knows when the
@@ -231,7 +258,7 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 					return nil, err
 				}
 				if len(sources) == 0 && !partial {
-					d.Log.Warn("No replica of a range is left, so it starts empty", slog.String("keyspace", keyspace), slog.String("end", d.Partitioner.Format(x.End)))
+					d.Log.Warn("No replica of a range is left, so it starts empty unless a former replica owes its rows", slog.String("keyspace", keyspace), slog.String("end", d.Partitioner.Format(x.End)))
 					break
 				}
 				pieces = append(pieces, &piece{table: t, ranges: x.Range, sources: sources, partial: partial, leaving: leaving, staying: staying})
@@ -359,8 +386,8 @@ func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pi
 	return nil
 }
 
-// Clean removes the partitions for which this node is neither a replica nor a pending replica. The parameter "jobs" is the number of
-// concurrent compactions, or 0 for as many as are allowed.
+// Clean removes the partitions for which this node is neither a replica nor a pending replica, unless it owes them. The parameter "jobs"
+// is the number of concurrent compactions, or 0 for as many as are allowed.
 func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) error {
 	if !d.Engine.HasFiles() {
 		// The engine keeps its data only in memory. It therefore has no compaction, and a cleanup needs compaction.
@@ -371,6 +398,9 @@ func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) erro
 	for _, t := range sorted(tables) {
 		if slices.Equal(d.kept(t), wholeRing) {
 			continue
+		}
+		if err := d.Audit(ctx); err != nil {
+			return err
 		}
 		// The table has a damaged SSTable. A cleanup would stop the rescue of that SSTable's readable rows.
 		if slices.ContainsFunc(d.Engine.Damaged(), func(x *schema.Table) bool { return x.ID == t.ID }) {
@@ -396,7 +426,10 @@ func (d *Data) Foreign(t *schema.Table) token.Ranges {
 
 // kept returns the ranges of a table that this node must keep now.
 func (d *Data) kept(t *schema.Table) []token.Range {
-	p := d.Placement(t)
+	s, p := d.State(), d.Placement(t)
+	for s != d.State() { // the debts and the placement must be those of one epoch
+		s, p = d.State(), d.Placement(t)
+	}
 	if p == nil {
 		return wholeRing
 	}
@@ -404,6 +437,7 @@ func (d *Data) kept(t *schema.Table) []token.Range {
 		// A range without any replica is kept, because this node may have the last copy of its rows.
 		return ring.Has(replicas, d.Self) || len(replicas) == 0
 	})
+	keep = token.Union(d.Partitioner, append(keep, s.Held(d.Self, t.Keyspace, metadata.Owed, metadata.Doubtful, metadata.Delivered)...)...)
 	if len(token.Union(d.Partitioner, wholeRing...).Without(keep)) == 0 {
 		return wholeRing
 	}

@@ -49,9 +49,9 @@ type Options struct {
 }
 
 const (
-	// drain is a grace period for running requests. After it, replicas begin to refuse requests that carry the previous metadata epoch.
+	// Drain is a grace period for running requests. After it, replicas begin to refuse requests that carry the previous metadata epoch.
 	// Safety does not depend on the grace period.
-	drain     = time.Second
+	Drain     = time.Second
 	lookEvery = 100 * time.Millisecond
 	askWait   = 2 * time.Second
 	// refusedRetry is the delay before a job is retried after a failure that only an operator can fix.
@@ -284,7 +284,7 @@ func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
 // This method reports whether all live nodes have reached an epoch, and requests with older epochs have then had their grace period.
 func (m *Mover) drained(s *metadata.State, epoch uint64) bool {
 	p := m.poll(s, question{messaging.LogAwait, epoch})
-	return p.complete() && m.env.Now().Sub(p.completed) >= drain
+	return p.complete() && m.env.Now().Sub(p.completed) >= Drain
 }
 
 // due returns the job that this node should run now, and the step that reports the job's success to the metadata log. The job is nil if

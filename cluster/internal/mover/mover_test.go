@@ -75,7 +75,7 @@ func cleaning(t *testing.T) *bench {
 		t.Fatal("the cleanup starts although node b may still send writes by the old ring")
 	}
 	b.answer()
-	if b.pass(drain - 1); len(b.jobs) > 0 || b.Fence(b.state) != 0 {
+	if b.pass(Drain - 1); len(b.jobs) > 0 || b.Fence(b.state) != 0 {
 		t.Fatal("requests get no time to end")
 	}
 	if b.pass(1); len(b.jobs) != 1 || b.Fence(b.state) != 7 {
@@ -113,7 +113,7 @@ func TestOneJobAtATime(t *testing.T) {
 	b.state = &metadata.State{Topology: b.state.Topology, Motion: uncleanSince(9)}
 	b.Look()
 	b.answer()
-	if b.pass(drain); b.cancels == 0 || len(b.jobs) != 1 {
+	if b.pass(Drain); b.cancels == 0 || len(b.jobs) != 1 {
 		t.Fatalf("%d cancellations and %d jobs while the outdated job runs", b.cancels, len(b.jobs))
 	}
 	if b.jobs[0](nil); len(b.jobs) != 2 || len(b.proposed) > 0 {

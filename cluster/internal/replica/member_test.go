@@ -86,7 +86,8 @@ func (m *member) open() {
 			m.propose(&metadata.Command{Move: step}, func(metadata.Outcome) { done() })
 		},
 		Data: &mover.Data{
-			Self: m.self.ID, Partitioner: token.Murmur3{}, State: m.machine.State, Alive: m.Alive, Engine: m.engine, Coordinator: m.coord,
+			Audit: func(context.Context) error { return nil }, // these nodes record no debts
+			Self:  m.self.ID, Partitioner: token.Murmur3{}, State: m.machine.State, Alive: m.Alive, Engine: m.engine, Coordinator: m.coord,
 			Placement: func(t *schema.Table) *ring.Placement {
 				return map[string]*ring.Placement{"ks": m.placement()}[t.Keyspace]
 			},

@@ -43,7 +43,9 @@ type Options struct {
 	Table func(id schema.UUID) *schema.Table
 	// Placement returns a table's replicas, or nil if its keyspace was dropped. DC is this node's data center.
 	Placement func(t *schema.Table) *ring.Placement
-	DC        string
+	// Owes, unless nil, reports whether this node has yet to deliver rows of a keyspace to their owners (see metadata.Debt).
+	Owes func(keyspace string) bool
+	DC   string
 	// TruncatedAt returns when this node last truncated a table, or 0 for never. The time comes from Count, and is converted to
 	// milliseconds. TruncatedOn fetches another node's truncation times. Both functions may be nil.
 	TruncatedAt func(table schema.UUID) int64

@@ -138,10 +138,13 @@ func (r *Replica) near(p *ring.Placement, of token.Token) []*ring.Node {
 }
 
 // This method returns the view replicas to which this node sends a view update. While data move, nodes may disagree on how base replicas
-// and view replicas are paired. During a move, each base replica that has the old rows therefore sends to all view replicas.
+// and view replicas are paired. During a move, each base replica that has the old rows therefore sends to all view replicas. So does a
+// former base replica that still owes its rows, because no other node may have the old row.
 func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node {
 	switch p := r.opts.Placement(view); {
 	case p == nil:
+	case r.opts.Owes != nil && !ring.Has(p.Writers(base), r.opts.Host) && r.opts.Owes(view.Keyspace):
+		return p.Writers(of)
 	case p.Other() == nil:
 		return r.partners(p, base, of)
 	case ring.Has(p.Complete(base), r.opts.Host):

@@ -8,7 +8,14 @@ import (
 )
 
 func decommission(ctx context.Context, c *call) error {
-	return act(ctx, c, admin.DecommissionVerb, admin.DecommissionArguments{Force: c.has("-f")})
+	return show(ctx, c, admin.DecommissionVerb, admin.DecommissionArguments{Force: c.has("-f")}, c.warn)
+}
+
+// warn prints the warning of a verb, if it has one.
+func (c *call) warn(w admin.Warned) {
+	if w.Warning != "" {
+		c.printf("WARNING: %s\n", w.Warning)
+	}
 }
 
 func removeNode(ctx context.Context, c *call) error {
@@ -22,6 +29,7 @@ func removeNode(ctx context.Context, c *call) error {
 	if r.Status != "" {
 		c.printf("RemovalStatus: %s\n", r.Status)
 	}
+	c.warn(r.Warned)
 	return nil
 }
 

@@ -70,6 +70,10 @@ func (c *call) runOffered(ctx context.Context, s *admin.Spec) error {
 	if err != nil || !c.json && strings.TrimSpace(string(b)) == "{}" {
 		return err
 	}
+	if w := (admin.Warned{}); !c.json && json.Unmarshal(b, &w) == nil && w.Warning != "" {
+		c.warn(w)
+		return nil
+	}
 	c.yaml = c.yaml || !c.json
 	return c.print(json.RawMessage(b))
 }

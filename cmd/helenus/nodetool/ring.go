@@ -95,6 +95,9 @@ func status(ctx context.Context, c *call) error {
 	if r.Note != "" {
 		c.printf("Note: %s\n", r.Note)
 	}
+	for _, d := range r.Owed {
+		c.printf("Owed: %v\n", d)
+	}
 	for _, w := range r.Waits {
 		c.printf("Waiting: %s\n", w)
 	}
