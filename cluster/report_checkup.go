@@ -29,7 +29,7 @@ func (in *Inspector) Checkup(ctx context.Context) admin.Checkup {
 		c.Nodes = append(c.Nodes, n)
 	}
 	s := rep.state.Load()
-	c.Moving = !s.meta.AtRest()
+	c.Moving, c.Owed = !s.meta.AtRest(), rep.members.debts.Describe()
 	for name := range s.snapshot.Keyspaces.Keys() {
 		if p := s.placements.Of(name); p != nil && p.Strategy.Kind != ring.Local && (!schema.IsSystem(name) || name == checkup.RolesKeyspace) {
 			c.Keyspaces[name] = p

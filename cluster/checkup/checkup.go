@@ -26,6 +26,8 @@ type Cluster struct {
 	Keyspaces map[string]*ring.Placement
 	// Moving says that token ranges are moving to other replicas.
 	Moving bool
+	// Owed lists the rows that nodes keep because their owners may lack them.
+	Owed []admin.Debt
 	// FirstPassword says that the role cassandra can still log in with the password cassandra. RolesUnread says that this could not be
 	// checked, because the roles could not be read.
 	FirstPassword, RolesUnread bool
@@ -115,6 +117,7 @@ var checks = []struct {
 	{backupCheck, "The last complete backup is recent.", false, backups},
 	{"roles", "The roles have enough replicas.", false, roleReplicas},
 	{"replication", "The keyspaces have enough replicas, and nodes for them.", false, dataReplicas},
+	{owedCheck, "All rows have reached their owners.", false, owedRows},
 	{"racks", "The racks fit the replication.", false, racks},
 	{"clocks", "The clocks agree.", true, clocks},
 	{"repairs", "No repair is late.", true, repairs},
@@ -141,6 +144,9 @@ func Judge(c *Cluster) admin.Checkup {
 			continue
 		}
 		found := check.find(c)
+		if check.name == owedCheck && len(found) == 0 {
+			continue
+		}
 		if more := len(found) - maxFindings; more > 1 {
 			found = append(found[:maxFindings], admin.Finding{Verdict: verdictOf(found[maxFindings:]), Problem: fmt.Sprintf("There are %d more such findings.", more)})
 		}

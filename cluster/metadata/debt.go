@@ -209,8 +209,8 @@ func (s *State) oweAfterMove(m *Move) {
 			}
 		case l != nil && l.Forced:
 			return s.uncopied(x)
-		// A dead receiver has copied nothing, and the replacement of a dead node does not wait for a source that is down.
-		case slices.ContainsFunc(x.New, lost), s.Replaces(m.Node):
+		// The range has no receiver, or a dead one. Or the move replaces a dead node, and so has not waited for a source that is down.
+		case len(x.New) == 0, slices.ContainsFunc(x.New, lost), s.Replaces(m.Node):
 			return x.Losers()
 		}
 		return nil

@@ -1,0 +1,111 @@
+package cluster
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/handover"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// upgraded shows the metadata as an older version has left them, until the node has made its first report.
+type upgraded struct {
+	debtCluster
+	reported bool
+}
+
+func (u *upgraded) State() (*metadata.State, <-chan struct{}) {
+	s, changed := u.debtCluster.State()
+	if !u.reported {
+		s = new(*s)
+		s.HandOvers = metadata.HandOvers{}
+	}
+	return s, changed
+}
+
+func (u *upgraded) Report(ctx context.Context, r *metadata.DebtReport) error {
+	u.reported = true
+	return u.debtCluster.Report(ctx, r)
+}
+
+// TestUnrecordedHandOver gives a node rows that it does not own, as a hand-over under an older version does. Only rows that cannot have
+// been deleted unnoticed may be delivered, and only rows that their owners have may be removed.
+func TestUnrecordedHandOver(t *testing.T) {
+	const keys, month = 100, 30 * 24 * time.Hour
+	for name, c := range map[string]struct {
+		age      time.Duration
+		holders  int
+		doubtful bool
+	}{
+		"young rows":                    {time.Hour, 1, false},
+		"old rows":                      {month, 1, true},
+		"rows from the future":          {-month, 1, true},
+		"old rows that the owners have": {month, 3, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			harness.Bubble(t, func(t *testing.T) {
+				d := newDiverging(t, nil)
+				n := d.nodes[0]
+				d.must(replicate(t, n, 1))
+				time.Sleep(10 * time.Second)
+				for k := range keys {
+					var b request.Builder
+					b.Reset(d.table, keyOf(k), token.Murmur3{}.Token(keyOf(k)))
+					b.Row(nil)
+					b.Cell(row.Cell{Column: 2, Value: []byte{7: 1}, Timestamp: time.Now().Add(-c.age).UnixMicro(), Local: row.NoLocal})
+					ms := []request.Mutation{b.Mutation()}
+					for _, x := range d.nodes[:c.holders] {
+						d.must(x.replica.Apply(ms))
+					}
+				}
+				d.must(handover.New(handover.Options{
+					Cluster: &upgraded{debtCluster: debtCluster{n.core}}, Self: n.self, Partitioner: n.opts.Partitioner, Engine: n.engine, Now: time.Now,
+				}).Audit(t.Context()))
+				cleanup := func(a admin.CleanupArguments, doubtful bool) {
+					warning, err := n.Tables.Cleanup(t.Context(), a, []*schema.Table{d.table})
+					d.must(err)
+					var held, served int64
+					for k := range keys {
+						held, served = held+localValue(t, n, d.table, keyOf(k)), served+valueAt(t, n, d.table, keyOf(k), cql.One)
+					}
+					if strings.Contains(warning, "--deliver-owed") != doubtful || (held == keys) != doubtful || (served == keys) == doubtful {
+						t.Fatalf("%+v: of %d rows, the node holds %d and the cluster serves %d: %s", a, keys, held, served, warning)
+					}
+				}
+				cleanup(admin.CleanupArguments{}, c.doubtful)
+				cleanup(admin.CleanupArguments{DeliverOwed: true}, false)
+			})
+		})
+	}
+}
+
+// TestDeliverySurvivesPowerCut cuts the owner's power as soon as the holders may remove their rows.
+func TestDeliverySurvivesPowerCut(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		d := newDiverging(t, nil)
+		n, owner := d.nodes[0], d.nodes[2]
+		time.Sleep(5 * time.Second)
+		disk := d.stop(owner)
+		d.awaitDown(owner)
+		d.put(0, manyKeys, 1, d.nodes...)
+		d.must(replicate(t, n, 1))
+		owner = d.resume(owner, disk)
+		d.must(n.awaitMetadata(t.Context(), func(s *metadata.State) bool { return !s.Debts.Any("k", metadata.Owed) }))
+		d.resume(owner, d.kill(owner))
+		d.awaitUp()
+		for k := range manyKeys {
+			if valueAt(t, n, d.table, keyOf(k), cql.One) != 1 {
+				t.Fatalf("key %d is lost", k)
+			}
+		}
+	})
+}
