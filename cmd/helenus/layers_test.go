@@ -43,7 +43,7 @@ var allowedImports = map[string]string{
 		"internal/textfile cql/types cql/wire parser/complete",
 	"cmd/helenus/internal/cqlsh/csvcopy": "cql cql/client cql/client/display cql/client/remote cql/client/script cql/types cql/wire",
 	"cmd/helenus/fql":                    "cql cql/audit cql/client cql/types cql/wire",
-	"cmd/helenus/internal/loader":        "cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row storage/sstable",
+	"cmd/helenus/internal/loader":        "cluster cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row storage/sstable storage/vfs",
 	"cluster/instance/lastbackup":        "cluster/admin storage/vfs",
 	"cluster/instance/protections":       "storage/vfs",
 	"cluster/instance/outside":           "",
@@ -84,7 +84,7 @@ var allowedImports = map[string]string{
 		"internal/workers planner/exec storage storage/archive storage/arrivals storage/cdc storage/compaction storage/disks " +
 		"storage/folder storage/format storage/manifest storage/request storage/reserve storage/row storage/sampler " +
 		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs cluster/internal/atrest storage/crypt " +
-		"cluster/feed storage/notice cluster/internal/health storage/stall",
+		"cluster/feed storage/notice cluster/internal/health storage/stall storage/offline",
 	"cluster/internal/health": "cluster/messaging cql storage/stall",
 	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/internal/coordinator cluster/messaging cluster/metadata cluster/ring cql internal/redact " +
 		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
@@ -153,7 +153,7 @@ var allowedImports = map[string]string{
 	"storage/transfer": "cql/schema cql/token storage/commitlog storage/disks storage/folder storage/internal/background storage/manifest " +
 		"storage/request storage/row storage/sstable storage/table storage/vfs",
 	"storage/offline": "cql/schema cql/types storage/compaction storage/folder storage/format storage/manifest storage/merge storage/row " +
-		"storage/snapshot storage/sstable storage/table storage/vfs",
+		"storage/snapshot storage/sstable storage/table storage/vfs storage/commitlog storage/internal/memtable storage/notice storage/request",
 	"storage/snapshot": "cql/schema cql/token cql/types storage/commitlog storage/compaction storage/folder storage/internal/background " +
 		"storage/internal/memtable storage/manifest storage/merge storage/request storage/row storage/sstable storage/table " +
 		"storage/vfs",

@@ -14,23 +14,28 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/loader"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/certs"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 const maxLoadConnections = 1024
 
 func loadCommand() *cobra.Command {
-	var o loader.Options
+	var o loader.NodeOptions
 	var level, ca, certificate string
 	var port int
 	cmd := &cobra.Command{
 		Use: "load FILE...", Short: "Write SSTables into any CQL cluster, in place of sstableloader", Args: cobra.MinimumNArgs(1),
 		Long: "Write the SSTables of one table into any CQL cluster, with their timestamps, TTLs and tombstones. The table must\n" +
-			"exist. Its name comes from the path, KEYSPACE/TABLE. Name the folders of all replicas in one call.",
+			"exist. Its name comes from the path, KEYSPACE/TABLE. Name the folders of all replicas in one call.\n\n" +
+			"If the first FILE is the data folder of a stopped Helenus node, all its tables and roles are loaded, with the writes\n" +
+			"in its commit log and its hints. Further FILEs then name that node's other directories. The folder is only read.\n" +
+			"Rows that were deleted since can come back, if their tombstones have been purged.",
 	}
 	f := cmd.Flags()
 	f.StringSliceVarP(&o.Nodes, "nodes", "d", []string{"127.0.0.1"}, "nodes to connect to, HOST[:PORT],...")
@@ -41,10 +46,12 @@ func loadCommand() *cobra.Command {
 	f.StringVar(&certificate, "tls-cert", "", "use TLS, with the client's certificate and key in this PEM file")
 	f.StringVarP(&o.Keyspace, "target-keyspace", "k", "", "keyspace to load into")
 	f.StringVar(&o.Table, "target-table", "", "table to load into")
-	f.StringVar(&level, "consistency", "LOCAL_QUORUM", "consistency level")
+	f.StringVar(&level, "consistency", "LOCAL_QUORUM", "consistency level; for a data folder it is QUORUM unless given")
 	f.IntVar(&o.Connections, "connections", 16, "statements at a time")
 	f.IntVar(&o.Rate, "rate", 0, "rows per second; 0 is no limit")
 	f.BoolVar(&o.SkipMissing, "skip-missing-columns", false, "leave out the columns that the table lacks")
+	f.StringSliceVar(&o.Only, "only", nil, "of a data folder, load only these, KEYSPACE[.TABLE],...")
+	f.BoolVar(&o.Force, "force", false, "with --only, also load what could undo a later change, such as a TRUNCATE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var ok bool
 		if o.Consistency, ok = cql.ParseConsistency(level); !ok {
@@ -62,7 +69,13 @@ func loadCommand() *cobra.Command {
 		if o.Client.TLS, err = loaderTLS(ca, certificate); err != nil {
 			return err
 		}
-		return load(cmd, args, o)
+		if cluster.IsNodeFolder(vfs.OS{}, vfs.Slashed(args[0])) {
+			return loadNode(cmd, args, o)
+		}
+		if len(o.Only) > 0 || o.Force {
+			return usageError{fmt.Errorf("--only and --force need the data folder of a node, and %s is none", args[0]), cmd}
+		}
+		return load(cmd, args, o.Options)
 	}
 	return cmd
 }
@@ -88,6 +101,31 @@ func loaderTLS(ca, certificate string) (c *tls.Config, err error) {
 	pair, err := tls.X509KeyPair(text, text)
 	c.Certificates = append(c.Certificates, pair)
 	return c, err
+}
+
+// loadNode loads the data folder args[0]. The other arguments are the node's other directories.
+func loadNode(cmd *cobra.Command, args []string, o loader.NodeOptions) error {
+	switch {
+	case o.Keyspace+o.Table != "":
+		return usageError{errors.New("--target-keyspace and --target-table need the folder of one table"), cmd}
+	case o.Force && len(o.Only) == 0:
+		return usageError{errors.New("--force needs --only, which names the keyspaces or tables to force"), cmd}
+	case !cmd.Flags().Changed("consistency"): // some keyspace may have no replica in the data center of the given nodes
+		o.Consistency = cql.Quorum
+	}
+	fsys, err := decryptingFS(cmd)
+	dirs := make([]string, len(args))
+	for i := 0; i < len(args) && err == nil; i++ {
+		dirs[i], err = fsys.Abs(args[i])
+	}
+	if err != nil {
+		return err
+	}
+	o.Directories, o.Out = dirs[1:], cmd.OutOrStdout()
+	o.Progress = func(c loader.Counts) { fmt.Fprintf(o.Out, "%d partitions, %d rows\n", c.Partitions, c.Rows) }
+	ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
+	defer stop()
+	return loader.LoadNode(ctx, fsys, dirs[0], o)
 }
 
 func load(cmd *cobra.Command, args []string, o loader.Options) error {

@@ -79,6 +79,25 @@ func TestLoad(t *testing.T) {
 	succeed(t, append(args, "narrow", "--skip-missing-columns")...)
 }
 
+// TestLoadNodeFolder loads a killed node whose rows are only in its commit log, which lies outside its data folder.
+func TestLoadNodeFolder(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	const create = "CREATE TABLE ks.t (k int PRIMARY KEY)"
+	from, to := newMachine(t), operate(t, t.TempDir())
+	from.up("CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", create, "INSERT INTO ks.t (k) VALUES (1)")
+	to.query(create)
+	args := []string{"sstable", "load", "--nodes", to.addr, from.data}
+	fails(t, "is running", args...)
+	from.node.cmd.Process.Kill()
+	from.node.cmd.Wait()
+	fails(t, "not complete", args...)
+	succeed(t, append(args, from.path("log"))...)
+	if rows := to.rows("SELECT k FROM ks.t"); len(rows) != 1 {
+		t.Errorf("the cluster has %d rows", len(rows))
+	}
+}
+
 // TestLoadGolden loads SSTables of Cassandra twice, and compares the rows with what its driver read.
 func TestLoadGolden(t *testing.T) {
 	harness.Tier2(t)

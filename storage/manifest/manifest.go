@@ -5,6 +5,7 @@ package manifest
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"slices"
 	"sync"
@@ -60,6 +61,22 @@ func Open(fs vfs.FS, name string, folder *format.Folder) (*Manifest, error) {
 	}
 	if err := folder.Join(j); err != nil {
 		return nil, errors.Join(err, j.Close())
+	}
+	return m, nil
+}
+
+// Read reads the manifest called name without changing its file. A missing file counts as empty. The result must not be edited, and need
+// not be closed.
+func Read(fsys vfs.FS, name string) (*Manifest, error) {
+	records, err := commitlog.ReadJournal(fsys, name)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	m := &Manifest{state: state{tables: map[schema.UUID]*Entry{}}}
+	for i, r := range records {
+		if err := m.state.apply(r); err != nil {
+			return nil, fmt.Errorf("manifest %s, edit %d: %w", name, i, err)
+		}
 	}
 	return m, nil
 }

@@ -1,5 +1,6 @@
 // Package loader writes the content of SSTables into a table of any CQL cluster, as statements with the original
-// timestamps. Loading the same files again changes nothing.
+// timestamps. Loading the same files again changes nothing. Load takes the SSTables of one table, and LoadNode takes the whole data folder
+// of a stopped Helenus node.
 package loader
 
 import (
@@ -12,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
@@ -31,9 +33,9 @@ type Options struct {
 	SkipMissing bool
 	// Rate limits the rows per second; 0 means no limit.
 	Rate int
-	// Progress is called every few seconds.
+	// Progress, unless nil, is called every few seconds.
 	Progress func(Counts)
-	// Read is called for each partition of each SSTable, with the number of partitions read so far and the total number.
+	// Read, unless nil, is called for each partition of each SSTable, with the number of partitions read so far and the total number.
 	Read func(done, total int64)
 }
 
@@ -47,6 +49,27 @@ const (
 
 // Load merges SSTables of one table and writes the result.
 func Load(ctx context.Context, readers []*sstable.Reader, o Options) (Counts, error) {
+	t, err := sstable.Union(readers...)
+	if err != nil {
+		return Counts{}, err
+	}
+	return (&input{table: t, readers: readers}).load(ctx, o)
+}
+
+// input is the data of one table.
+type input struct {
+	table   *schema.Table
+	readers []*sstable.Reader
+	// The remaining fields may be nil. The source "unflushed" has the partitions that are in no SSTable.
+	unflushed row.Source
+	caution   *caution
+	// skipped is called for each column that Options.SkipMissing leaves out.
+	skipped func(column string)
+}
+
+// load merges the data and writes the result.
+func (in *input) load(ctx context.Context, o Options) (Counts, error) {
+	t, readers := in.table, in.readers
 	sessions := make([]*session, o.Connections)
 	for i := range sessions {
 		c, err := client.Dial(ctx, o.Nodes[i%len(o.Nodes)], o.Client)
@@ -55,17 +78,24 @@ func Load(ctx context.Context, readers []*sstable.Reader, o Options) (Counts, er
 		}
 		defer c.Close()
 		defer context.AfterFunc(ctx, c.Close)()
-		sessions[i] = &session{conn: c, level: o.Consistency, prepared: map[string][]byte{}}
-	}
-	t, err := sstable.Union(readers...)
-	if err != nil {
-		return Counts{}, err
+		sessions[i] = &session{conn: c, level: o.Consistency, caution: in.caution, prepared: map[string][]byte{}}
 	}
 	to, err := matchTable(sessions[0], t, &o)
+	if err == nil {
+		err = in.caution.checkTimestamps(sessions[0], to.name)
+	}
 	if err != nil {
 		return Counts{}, err
 	}
+	for _, c := range t.AllColumns() {
+		if to.names[c.ID] == "" && in.skipped != nil {
+			in.skipped(c.Name)
+		}
+	}
 	var sources []row.Source
+	if in.unflushed != nil {
+		sources = append(sources, in.unflushed)
+	}
 	var done, total int64
 	for _, r := range readers {
 		p, err := r.Project(t)
@@ -77,8 +107,9 @@ func Load(ctx context.Context, readers []*sstable.Reader, o Options) (Counts, er
 		}
 		total += sliceutil.Sum(r.Statistics().Stats.PartitionSizes, func(b sstable.Bucket) int64 { return b.Count })
 		sources = append(sources, counted{p.StreamAhead(sstable.All(), readAhead), func() {
-			done++
-			o.Read(done, total)
+			if done++; o.Read != nil {
+				o.Read(done, total)
+			}
 		}})
 	}
 	g, ctx := errgroup.WithContext(ctx)
@@ -131,7 +162,7 @@ func (f *feeder) send(ctx context.Context, job []step) {
 	if rate := f.options.Rate; rate > 0 {
 		time.Sleep(time.Duration(f.Rows)*(time.Second/time.Duration(rate)) - time.Since(f.began))
 	}
-	if time.Since(f.told) > progressEvery {
+	if f.options.Progress != nil && time.Since(f.told) > progressEvery {
 		f.told = time.Now()
 		f.options.Progress(f.Counts)
 	}

@@ -40,6 +40,9 @@ func (s stamp) values() [][]byte { return [][]byte{types.AppendInt32(nil, s.ttl)
 
 func write(text string, values [][]byte, at int64, idempotent bool) step {
 	return func(s *session) error {
+		if s.caution.skipsOld(at) {
+			return nil
+		}
 		_, err := s.run(text, values, at, idempotent)
 		return err
 	}
@@ -159,9 +162,13 @@ func (t *target) list(w clause, name string, cells []row.Cell, now int64) step {
 			}
 		}
 		var missing [][]byte
+		occupied := len(present) > 0
 		for i := 0; i < len(cells) && err == nil; i++ {
 			c := &cells[i]
 			if present[string(c.Value)]--; present[string(c.Value)] < 0 {
+				if occupied && s.caution.skipsDiffering() {
+					return nil
+				}
 				missing = append(missing, c.Value)
 			}
 			if at := cellStamp(c, now); len(missing) == maxTerms || len(missing) > 0 && (i == len(cells)-1 || cellStamp(&cells[i+1], now) != at) {
@@ -180,13 +187,19 @@ func (t *target) counterRow(key []byte, r *row.Row) (steps []step) {
 		if name == "" {
 			continue
 		}
+		at := r.Cells[i].Timestamp
 		steps = append(steps, func(s *session) error {
+			if s.caution.skipsOld(at) {
+				return nil
+			}
 			have, err := t.current(s, w, name)
 			if err != nil {
 				return err
 			}
 			if len(have) == 8 {
-				lacks -= int64(binary.BigEndian.Uint64(have))
+				if lacks -= int64(binary.BigEndian.Uint64(have)); lacks == 0 || s.caution.skipsDiffering() {
+					return nil
+				}
 			}
 			values := append([][]byte{types.AppendInt64(nil, lacks)}, w.values...)
 			return write("UPDATE "+t.name+" SET "+name+" = "+name+" + ?"+w.asWhere(), values, row.NoTimestamp, false)(s)

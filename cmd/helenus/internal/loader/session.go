@@ -18,6 +18,7 @@ type session struct {
 	conn     *client.Conn
 	level    cql.Consistency
 	prepared map[string][]byte
+	caution  *caution // may be nil
 }
 
 // step is one action of a write job, such as executing a statement. It holds its own copies of the values.

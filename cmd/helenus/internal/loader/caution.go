@@ -1,0 +1,59 @@
+package loader
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// caution keeps the load of an old data folder from undoing what has happened in the cluster since. Timestamps protect most newer data,
+// but they protect neither a truncation, nor a counter, nor the removal of a list element, nor a transactional table. A nil caution holds
+// nothing back. The methods are safe for concurrent use.
+type caution struct {
+	// forced lets all writes pass. A transactional table is refused even then, because turning its mode off is always better.
+	forced bool
+	// truncated is the time of the table's last truncation in microseconds, or 0 if there was none.
+	truncated int64
+	// older counts the writes that were held back because they precede the truncation.
+	older atomic.Int64
+	// differing counts the lists and counters that were held back because the cluster has another value.
+	differing atomic.Int64
+}
+
+// transactional matches the description of a table whose writes run as transactions.
+var transactional = regexp.MustCompile(`(?m)^\s*AND transactional_mode = '(full|mixed_reads)'`)
+
+// checkTimestamps returns an error if the cluster's table would replace the timestamps of the loaded writes with its own. The table's name
+// must be quoted.
+func (c *caution) checkTimestamps(s *session, table string) error {
+	if c == nil {
+		return nil
+	}
+	res, err := s.conn.Query("DESCRIBE TABLE " + table)
+	if err == nil && len(res.Rows) > 0 && transactional.Match(bytes.Join(res.Rows[0], nil)) {
+		return fmt.Errorf("transactions choose their own timestamps, so old rows would overwrite newer ones. Run ALTER TABLE %s WITH "+
+			"transactional_mode = 'off', load again, and set the mode back", table)
+	}
+	return err
+}
+
+// skipsOld reports whether a write with the given timestamp is held back, and counts it if so.
+func (c *caution) skipsOld(timestamp int64) bool {
+	if c == nil || c.forced || c.truncated == 0 || timestamp == row.NoTimestamp || timestamp > c.truncated {
+		return false
+	}
+	c.older.Add(1)
+	return true
+}
+
+// skipsDiffering reports whether a list or counter that has another value in the cluster is held back, and counts it if so.
+func (c *caution) skipsDiffering() bool {
+	if c == nil || c.forced {
+		return false
+	}
+	c.differing.Add(1)
+	return true
+}
