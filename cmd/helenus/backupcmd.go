@@ -157,7 +157,7 @@ func backupCommand() *cobra.Command {
 	fs := cmd.Flags()
 	fs.StringVar(&o.Name, "name", "", "name of the backup; an incomplete one is continued (default: the time)")
 	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "copy only these keyspaces; system_auth has the roles")
-	fs.Uint16Var(&keep, "keep", 0, "afterwards remove all but this many of the cluster's backups (default: remove none)")
+	fs.Uint16Var(&keep, "keep", 0, "afterwards keep this many backups of the whole cluster, and remove older ones (default: remove none)")
 	fs.BoolVar(&o.Verify, "verify", false, "read every SSTable back from the store, and replace damaged ones")
 	fs.BoolVar(&plain, "plain", false, "allow a plain backup of nodes that encrypt their files")
 	cmd.MarkFlagsMutuallyExclusive("plain", "encrypt")
