@@ -69,7 +69,8 @@ func (o *Options) inspect(r *nodeRestore) error {
 		log, err = metadata.ReadLog(o.FS, path.Join(o.Dir, metadataName), schema.NewSnapshot(system.Keyspaces()...))
 		if errors.Is(err, storage.ErrCorrupt) {
 			return fmt.Errorf("%w. That file holds the schema: put back a copy of it, or a snapshot of all keyspaces. A member of a ring can also "+
-				"start with an empty folder and --replace-address. Nothing was changed", err)
+				"start with an empty folder and --replace-address. Set this folder aside then, because it may hold the only copy of some rows: "+
+				"helenus sstable load takes the folder of each table. Nothing was changed", err)
 		}
 		if err != nil {
 			return err
@@ -192,7 +193,8 @@ func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, ho
 		return nil
 	case mark != nil && b.hasHome(fsys, home):
 		return fmt.Errorf("%s: %s holds files of another node (%s), which had this data folder before, and was left alone: "+
-			"put that node's data folder back, or empty this folder too", b.setting, b.dir, firstNames(names))
+			"put that node's data folder back, or set these files aside too. They may hold the only copy of some rows, and helenus sstable load "+
+			"reads them together with that data folder", b.setting, b.dir, firstNames(names))
 	case mark != nil, own && log == nil:
 		return fmt.Errorf("%s: %s holds files of another node (%s), and was left alone: give a folder of its own", b.setting, b.dir, firstNames(names))
 	case log != nil && (own || !marked):

@@ -28,6 +28,9 @@ func (mb *membership) leaveWhenRemoved() {
 	if !mb.awaitDeparture() {
 		return
 	}
+	// Only a decommission streams this node's rows to their new owners.
+	move := mb.metadata().MoveOf(mb.self.ID)
+	asked := move != nil && move.Kind == metadata.Leaving && move.Phase >= metadata.Switched
 	mb.retiring.Store(true)
 	close(mb.moves.Load().departed)
 	if err := mb.clients.StopClients(mb.life); err != nil {
@@ -36,7 +39,8 @@ func (mb *membership) leaveWhenRemoved() {
 	mb.gossiper.ServeClients(false)
 	for begun := time.Now(); !mb.expelled.Load() && !mb.handedOver() && backoff.Sleep(mb.life, leaveLook) == nil; {
 		if time.Since(begun) > handOverTime {
-			mb.opts.Log.Warn("This node leaves with hints or batches for nodes that are down: repair those when they are back")
+			mb.opts.Log.Warn("This node leaves with hints or batches that it could not deliver: repair the nodes that are down when they are back. " +
+				"A repair does not bring back writes at ANY. " + metadata.SetAsideAdvice(mb.opts.Dir))
 			break
 		}
 	}
@@ -47,6 +51,9 @@ func (mb *membership) leaveWhenRemoved() {
 	}
 	_ = backoff.Sleep(mb.life, time.Second) // other nodes may not know yet, and still send writes
 	mb.gossiper.Leave()
+	if !asked {
+		mb.opts.Log.Warn("This node was removed from its cluster, and may not have handed over its rows. " + metadata.SetAsideAdvice(mb.opts.Dir))
+	}
 	mb.opts.Log.Info("DECOMMISSIONED: This node has left the cluster and can be stopped")
 	mb.decommissioned.Store(true)
 }

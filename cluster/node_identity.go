@@ -81,7 +81,8 @@ func Registered(fsys vfs.FS, dir string) (netip.AddrPort, bool) {
 func (n *Node) findSelf(s *metadata.State) (*ring.Node, error) {
 	known := s.Node(n.meta.HostID())
 	if known == nil {
-		return nil, fmt.Errorf("the cluster does not know this node any more: start it with an empty folder (%w)", metadata.ErrRemoved)
+		return nil, fmt.Errorf("the cluster does not know this node any more (%w), and it can join again only with a new, empty folder. %s",
+			metadata.ErrRemoved, metadata.SetAsideAdvice(n.opts.Dir))
 	}
 	if err := n.opts.fits(s, known); err != nil {
 		return nil, err

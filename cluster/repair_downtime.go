@@ -8,6 +8,7 @@ import (
 	"path"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
 )
@@ -38,8 +39,8 @@ func (rs *repairService) checkAbsence() error {
 		grace := time.Duration(t.Options.GCGraceSeconds) * time.Second
 		if grace > 0 && away > grace && !schema.IsSystem(t.Keyspace) && len(rs.ledger.Shared(s.placements.Of(t.Keyspace))) > 0 {
 			return fmt.Errorf("this node was down for %v, longer than gc_grace_seconds of %s.%s, so it could bring deleted rows back: start it "+
-				"with an empty folder and --replace-address %v. If all nodes were down, delete %s and start it again",
-				away.Round(time.Minute), t.Keyspace, t.Name, rs.self.Internode.Addr(), name)
+				"with an empty folder and --replace-address %v. %s. If all nodes were down, delete %s and start it again",
+				away.Round(time.Minute), t.Keyspace, t.Name, rs.self.Internode.Addr(), metadata.SetAsideAdvice(rs.opts.Dir), name)
 		}
 	}
 	if !rs.opts.PurgeByTime {

@@ -31,8 +31,8 @@ func noteLogEnd(e *Engine) {
 // manifestAdvice returns instructions for starting a node without its manifest. The operator must empty the commit log too, because only
 // the manifest says which log records belong to truncated data.
 func manifestAdvice(e *Engine) string {
-	return fmt.Sprintf("If %s is damaged, delete it and empty %s: the node then takes in all SSTables that it finds, and gives up the writes which "+
-		"were not flushed", path.Join(e.dir, manifest.Name), e.logDir)
+	return fmt.Sprintf("If %s is damaged, delete it and set aside the files in %s: the node then takes in all SSTables that it finds, and gives up "+
+		"the writes which were not flushed", path.Join(e.dir, manifest.Name), e.logDir)
 }
 
 // checkManifestEnd returns an error if the manifest has lost its last edits. It must run before the startup deletes any file. Such a

@@ -34,7 +34,8 @@ func (k *Keeper) Deliver() {
 		addr, up, known := k.opts.Find(id)
 		switch {
 		case !known:
-			// The node has left the cluster, so its hints are dropped.
+			k.opts.Log.Warn("The hints for a node that has left the cluster are dropped. A repair spreads their writes, except those at ANY "+
+				"that no replica has received", slog.String("for", id.String()))
 			k.Truncate(id)
 		case up && !k.sending[id]:
 			k.opts.Log.Info("Sending hints", slog.Any("to", addr))

@@ -112,7 +112,7 @@ func TestEmptiedFolders(t *testing.T) {
 	m.stop(t)
 
 	m.empty("data")
-	if code, _, errs := call(t, m.args()...); code == 0 || !strings.Contains(errs, "empty this folder too") {
+	if code, _, errs := call(t, m.args()...); code == 0 || !strings.Contains(errs, "set these files aside too") {
 		t.Errorf("a commit log without its data: exit code %d\n%s", code, errs)
 	}
 	m.empty("log")

@@ -39,6 +39,7 @@ func serveOrRejoin(ctx context.Context, cfg *config.Config, f *startFlags, log *
 	if err != nil {
 		return fmt.Errorf("the cluster has removed this node, and its folder cannot be set aside: %w", err)
 	}
-	log.Warn("The cluster has removed this node, so it joins as a new one. Delete its old folder to get the room back", slog.String("folder", aside))
+	log.Warn("The cluster has removed this node, so it joins as a new one. Its old folder is set aside, and may hold the only copy of some rows. "+
+		metadata.LoadAdvice(aside), slog.String("folder", aside))
 	return serve(ctx, cfg, f, log)
 }

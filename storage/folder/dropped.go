@@ -91,5 +91,5 @@ func hasSnapshotOfDrop(fsys vfs.FS, dir string) (bool, error) {
 // WarnKept tells the operator that the files of a dropped table stay in its folder, and why.
 func (r *Root) WarnKept(dir string, reason error) {
 	r.Background.Log.Error("The automatic snapshot of a dropped table has failed, so its SSTables stay on the disk as "+sstable.KeptPrefix+
-		"*. Delete them to get the room back", slog.String("folder", dir), slog.Any("reason", reason))
+		"*. Delete them only if you will not need the table's rows again", slog.String("folder", dir), slog.Any("reason", reason))
 }

@@ -278,7 +278,7 @@ func (r *rig) startDamaged(file victim) {
 var (
 	giveUpSSTable = regexp.MustCompile(`move the files (\S+)\* away, create an empty file (\S+) and start again`)
 	emptyFolder   = regexp.MustCompile(`move all files out of (\S+): that gives up`)
-	dropManifest  = regexp.MustCompile(`If (\S+) is damaged, delete it and empty (\S+):`)
+	dropManifest  = regexp.MustCompile(`If (\S+) is damaged, delete it and set aside the files in (\S+):`)
 	dropChanges   = regexp.MustCompile(`Remove its folder to give up all changes`)
 	putBack       = regexp.MustCompile(`put back a copy of it|Put the newest copy of it back`)
 	deleteFile    = regexp.MustCompile(`Delete it if it is damaged|If they were moved, delete|To go without it, delete`)
