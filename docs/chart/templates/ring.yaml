@@ -3,7 +3,7 @@
 {{- if .Release.IsInstall }}
 {{- $before := int (dig "data" "size" 0 (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-ring"))) }}
 {{- if and (gt $before $size) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-%d" $name (sub $before 1))) }}
-{{- fail (printf "the volumes of an earlier release hold a ring of %d nodes: install with replicas=%d and shrink afterwards, or delete these volumes" $before $before) }}
+{{- fail (printf "the volumes of an earlier release hold a ring of %d nodes: install with replicas=%d and shrink afterwards, or install under another release name, which leaves these volumes and their rows alone" $before $before) }}
 {{- end }}
 {{- end }}
 {{- $seeds := list }}
