@@ -44,6 +44,9 @@ type Message struct {
 	// NotLone says that a write succeeds only once a second replica has it, or that it has no second replica. Nodes with a protocol version
 	// below 4 neither send nor get it.
 	NotLone bool
+	// AsGuest sends the request as from a node that has joined no cluster, so that a node of any cluster answers it. The verb must be open
+	// to such nodes, and the caller must want the answer. Each such request opens a connection of its own.
+	AsGuest bool
 }
 
 // Request is a Message on the receiving side.

@@ -165,6 +165,10 @@ func (m *Messenger) Call(to netip.AddrPort, msg Message, done func(reply []byte,
 		m.callSelf(&msg, done)
 		return
 	}
+	if msg.AsGuest {
+		m.callAsGuest(to, msg, done)
+		return
+	}
 	p := (*m.peers.Load())[to]
 	if p == nil {
 		p = m.peer(to)
