@@ -83,6 +83,17 @@ func (n *core) hasData(s *schema.Snapshot) bool {
 	return false
 }
 
+// hasRows reports whether a user's table has rows on this node. While the storage engine is not open, each such table may have some.
+func (n *core) hasRows(s *schema.Snapshot) bool {
+	e := n.opened.Load()
+	for _, t := range s.ByID.All() {
+		if !t.Virtual && !schema.IsSystem(t.Keyspace) && (e == nil || e.Holds(t.ID)) {
+			return true
+		}
+	}
+	return false
+}
+
 // compactions returns the manager of the engine's compactions.
 func (n *core) compactions() (*compaction.Manager, error) {
 	m := n.engine.Compactions()

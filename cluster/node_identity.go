@@ -35,7 +35,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	}
 	m := metadata.Options{
 		FS: o.FS, Path: path.Join(o.Dir, metadataName), Folder: n.folder, Base: schema.NewSnapshot(system.Keyspaces()...), Self: r, Applied: n.applied,
-		HasData: n.hasData, ChecksLogins: o.ChecksLogins, NoPeers: o.Peers == nil, Wall: n.clock.Wall, Log: o.Log,
+		HasData: n.hasData, HasRows: n.hasRows, ChecksLogins: o.ChecksLogins, NoPeers: o.Peers == nil, Wall: n.clock.Wall, Log: o.Log,
 		Writes: func() uint64 {
 			if e := n.opened.Load(); e != nil {
 				return e.Writes()
@@ -45,7 +45,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	}
 	if p := o.Peers; p != nil {
 		m.Seeds, m.Listen, m.JoinWithoutData, m.Replace, m.StayOutside = p.Seeds, p.Listen, p.JoinWithoutData, p.Replace, p.StayOutside
-		m.StableName, m.StayInDefaultRack = p.StableName, p.StayInDefaultRack
+		m.StableName, m.StayInDefaultRack, m.SeedsByName = p.StableName, p.StayInDefaultRack, p.SeedsByName
 		m.Up, m.Halt = n.net.Alive, func(err error) {
 			n.expelled.Store(true)
 			if !n.disks.dying.Swap(true) {

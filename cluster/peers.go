@@ -33,6 +33,8 @@ type PeerOptions struct {
 	Listen time.Duration
 	// SeedSource, if set, replaces Seeds. It is resolved at the start, and again while some members cannot be reached.
 	SeedSource SeedSource
+	// SeedsByName says that the seeds were configured with a host name.
+	SeedsByName bool
 	// JoinWithoutData stands for the setting auto_bootstrap: false.
 	JoinWithoutData bool
 	// StayOutside stands for the setting join_ring: false. A new node then takes no tokens until nodetool join.
@@ -157,12 +159,13 @@ func (p *peers) start(ctx context.Context, n *core) error {
 	return p.gossip.Start(host, n.meta.State().Cluster.ID)
 }
 
-// followSeeds looks up the seeds again and again, while the node has not found its cluster or cannot reach some member.
+// followSeeds looks up the seeds again and again, while the node has not found its cluster or cannot reach some member. It also does
+// so while a node of another cluster is reported, because a seed's address may merely be out of date.
 func (p *peers) followSeeds(n *core) {
 	for pulse.Sleep(n.life, resolveEvery) == nil {
 		if source, nodes := n.opts.Peers.SeedSource, n.nodes(); len(nodes) == 0 {
 			p.meta.SetSeeds(source.Resolve(n.life))
-		} else if slices.ContainsFunc(nodes, func(x *ring.Node) bool { return !p.Alive(x) }) {
+		} else if slices.ContainsFunc(nodes, func(x *ring.Node) bool { return !p.Alive(x) }) || len(p.meta.Namesakes()) > 0 {
 			p.meta.SetSeeds(source.Refresh(n.life, p.gossip.Alive))
 		}
 	}

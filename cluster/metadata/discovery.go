@@ -64,6 +64,8 @@ type discovery struct {
 	Nodes   []NodeRecord `json:"nodes,omitempty"`
 	Joiners []joiner     `json:"joiners,omitempty"`
 	HasData bool         `json:"has_data,omitempty"`
+	// Complete says that the node reaches all other members. Only a request without a card gets it, and earlier versions never set it.
+	Complete bool `json:"complete,omitempty"`
 	// Moves says that the node supports the commands that move data.
 	Moves      bool   `json:"moves,omitempty"`
 	Generation uint64 `json:"generation,omitempty"`
@@ -114,8 +116,8 @@ func (m *Machine) membersSum() uint64 {
 
 func (m *Machine) place() place { return place{m.opts.Self.Node.Internode, m.opts.Self.Node.Native} }
 
-// This method returns this node's answer to a Discover request, without the fields Seen, Twin and HasData. The parameter "members" is the
-// checksum that the requesting node sent in card.Members, or 0.
+// This method returns this node's answer to a Discover request, without the fields Seen, Twin, HasData and Complete. The parameter
+// "members" is the checksum that the requesting node sent in card.Members, or 0.
 func (m *Machine) describe(members uint64) *discovery {
 	d := &discovery{Host: m.disk.host, Moves: true, Format: format.Newest}
 	if m.state == nil {
@@ -150,6 +152,7 @@ func (m *Machine) discovered(r *messaging.Request, reply func([]byte, error)) {
 	switch {
 	case err != nil:
 		d.HasData = m.opts.HasData != nil && m.state != nil && m.opts.HasData(m.state.Schema)
+		d.Complete = m.state != nil && !slices.ContainsFunc(m.roll.others(), m.roll.isMissing)
 	case m.state == nil:
 		m.Knock(c.Internode, false)
 	case c.Cluster == m.state.Cluster.ID && c.Host != m.disk.host:
@@ -171,6 +174,21 @@ func (m *Machine) discover(at netip.AddrPort, c *card, timeout time.Duration, do
 		// This cannot fail, because JSON can encode every field of a card.
 		out.Body, _ = json.Marshal(c)
 	}
+	m.sendDiscover(at, out, done)
+}
+
+// discoverAsGuest asks whichever node is at an address for its cluster. A node of another cluster answers too, and does not take the
+// request for a call from this node's cluster. The callback "done" gets the answer, or nil if there is none.
+func (m *Machine) discoverAsGuest(at netip.AddrPort, done func(*discovery)) {
+	m.sendDiscover(at, messaging.Message{Verb: messaging.Discover, Timeout: discoverTimeout, AsGuest: true}, done)
+}
+
+// isOwn reports whether an answer, which may be nil, comes from this node's cluster.
+func (m *Machine) isOwn(d *discovery) bool {
+	return d != nil && d.Cluster != nil && d.Cluster.ID == m.state.Cluster.ID
+}
+
+func (m *Machine) sendDiscover(at netip.AddrPort, out messaging.Message, done func(*discovery)) {
 	m.env.Call(at, out, func(b []byte, err error) {
 		d := new(discovery)
 		if err != nil || json.Unmarshal(b, d) != nil {

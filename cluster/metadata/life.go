@@ -97,6 +97,8 @@ type lifeRecord struct {
 	// Rival is set if this node founded a new cluster when it should have joined an existing one. It is the address of a member of the
 	// existing cluster.
 	Rival netip.AddrPort `json:"rival,omitzero"`
+	// NoRows says that the node had no rows when Rival was set. Earlier versions set Rival whatever the node held.
+	NoRows bool `json:"no_rows,omitempty"`
 }
 
 // logPlace names a committed entry of the metadata log.

@@ -49,6 +49,8 @@ type Options struct {
 	// Seeds lists the addresses at which a node looks for its cluster, in the configured order. A zero address stands for a name that does
 	// not resolve. Only a seed founds a new cluster.
 	Seeds []netip.AddrPort
+	// SeedsByName says that the seeds were configured with a host name.
+	SeedsByName bool
 	// Listen is how long a new node waits before it founds a new cluster. The wait gives the members of an existing cluster time to
 	// contact the node.
 	Listen time.Duration
@@ -70,6 +72,8 @@ type Options struct {
 	ChecksLogins bool
 	// HasData reports whether this node may hold data that a new node must copy.
 	HasData func(*schema.Snapshot) bool
+	// HasRows reports whether this node may hold rows of a user's table. No call from another cluster stops such a node.
+	HasRows func(*schema.Snapshot) bool
 	// Joining, if set, receives the cluster id as soon as it is known, before any other request is sent.
 	Joining func(cluster schema.UUID)
 	// Applied is called with each new state in order, and with the schema events that led to it. The new state has the nodes' addresses as
@@ -152,14 +156,17 @@ type Machine struct {
 	// This flag is set during a call of Machine.ready, so that nested calls can be detected.
 	running bool
 
-	life *life
-	roll *roll
+	life      *life
+	roll      *roll
+	namesakes *namesakes
 	// The field "view" caches the result of Machine.View: the metadata, with each node at the address where it was last found. The field
 	// "viewed" is the State from which that result was computed. The cache is valid as long as that State is the current one.
 	view, viewed *State
 	searching    *search // nil unless the node was new at its start
 	// founded is set if this run of the node founded the cluster.
 	founded bool
+	// hadRival is set if this run of the node has removed the mark lifeRecord.Rival.
+	hadRival bool
 	// This flag is set while this node's proposal to update its own addresses is pending.
 	telling    bool
 	relearning bool
@@ -192,7 +199,7 @@ func New(env Env, o Options) (*Machine, error) {
 	if err != nil {
 		return nil, errors.Join(err, d.journal.Close())
 	}
-	m.roll = newRoll(m)
+	m.roll, m.namesakes = newRoll(m), &namesakes{m: m, watched: map[netip.AddrPort]*watch{}}
 	if m.opts.Joining == nil {
 		m.opts.Joining = func(schema.UUID) {}
 	}
@@ -201,6 +208,7 @@ func New(env Env, o Options) (*Machine, error) {
 	}
 	m.listen()
 	m.ready()
+	m.reviewRival()
 	return m, nil
 }
 

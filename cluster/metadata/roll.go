@@ -56,6 +56,8 @@ type roll struct {
 	// aliases holds the addresses, such as seeds, at which a member has answered although it advertises a different address. The set is
 	// cleared periodically, every beatEvery.
 	aliases map[netip.AddrPort]bool
+	// checked holds the former addresses of this node that it has checked since its last beat.
+	checked map[netip.AddrPort]bool
 	// This callback runs when the first round of Discover requests after a restart ends. The field is nil afterwards.
 	opened func(error)
 	begun  bool
@@ -81,6 +83,7 @@ func newRoll(m *Machine) *roll {
 	return &roll{
 		m: m, found: map[schema.UUID]place{m.disk.host: m.place()}, present: map[schema.UUID]int64{}, met: map[uint64]bool{},
 		busy: map[netip.AddrPort]bool{}, aliases: map[netip.AddrPort]bool{}, told: map[schema.UUID]place{}, begun: m.state == nil,
+		checked: map[netip.AddrPort]bool{},
 	}
 }
 
@@ -88,8 +91,8 @@ func newRoll(m *Machine) *roll {
 // other nodes know about it.
 func (r *roll) opening() bool { return !r.begun }
 
-// This method runs the first round of Discover requests after a restart. It sends one request to every member, to every seed, and to this
-// node's own previous address. It calls the callback "done" when all requests have been answered or have timed out.
+// This method runs the first round of Discover requests after a restart. It sends one request to every other member and to every seed.
+// It calls the callback "done" when all requests have been answered or have timed out.
 func (r *roll) open(done func(error)) {
 	r.opened = done
 	if r.m.opts.NoPeers {
@@ -97,6 +100,10 @@ func (r *roll) open(done func(error)) {
 		return
 	}
 	for _, n := range r.m.state.Topology.Nodes() {
+		if n.ID == r.m.disk.host {
+			r.checkFormerAddress(n.Internode)
+			continue
+		}
 		r.call(n.Internode)
 		if p, ok := r.m.life.Moved[n.ID]; ok && !slices.ContainsFunc(slices.Collect(maps.Values(r.found)), func(x place) bool { return x.Internode == p.Internode }) {
 			r.found[n.ID] = p
@@ -112,6 +119,28 @@ func (r *roll) open(done func(error)) {
 		return
 	}
 	r.m.env.AfterFunc(openingTime, r.finishOpening)
+}
+
+// checkFormerAddress calls the address that this node has left only if a node of its own cluster runs there. That is either a member that
+// has swapped addresses with this node, or the original from which this node's folder was copied.
+func (r *roll) checkFormerAddress(at netip.AddrPort) {
+	if at.Port() == 0 || at == r.m.place().Internode || r.checked[at] {
+		return
+	}
+	r.checked[at] = true
+	r.calls++
+	r.m.discoverAsGuest(at, func(d *discovery) {
+		if r.m.isOwn(d) {
+			r.call(at)
+		}
+		r.endCall()
+	})
+}
+
+func (r *roll) endCall() {
+	if r.calls--; r.calls == 0 {
+		r.finishOpening()
+	}
 }
 
 func (r *roll) finishOpening() {
@@ -150,6 +179,7 @@ func (r *roll) tick() {
 		if r.announce(r.witnessesDue(), func() {}); r.repeats%idleRepeats == 0 {
 			clear(r.aliases)
 		}
+		clear(r.checked)
 		r.vouch()
 	}
 	missing := r.missing()
@@ -219,13 +249,19 @@ func (r *roll) others() []*ring.Node {
 	return slices.DeleteFunc(slices.Clone(r.m.View().Topology.Nodes()), func(n *ring.Node) bool { return n.ID == r.m.disk.host })
 }
 
+// isMissing reports whether another member does not answer.
+func (r *roll) isMissing(n *ring.Node) bool {
+	_, ok := r.present[n.ID]
+	return !ok || r.m.opts.Up != nil && !r.m.opts.Up(n)
+}
+
 // This method returns the addresses that need a Discover request. These are the addresses of the members that do not answer, and the seeds
-// at which no member runs. A node that starts at one of these addresses with an empty folder thus hears of the cluster, and does not found
-// a new one.
+// at which no member runs. A node that starts at one of these addresses with an empty folder thus hears of the cluster, and can ask
+// whether it belongs there.
 func (r *roll) missing() (at []netip.AddrPort) {
 	others := r.others()
 	for _, n := range others {
-		if _, ok := r.present[n.ID]; !ok || r.m.opts.Up != nil && !r.m.opts.Up(n) {
+		if r.isMissing(n) {
 			at = append(at, n.Internode)
 			if logged := r.m.state.Node(n.ID).Internode; logged != n.Internode {
 				at = append(at, logged)
@@ -284,9 +320,7 @@ func (r *roll) call(at netip.AddrPort) {
 				r.call(at)
 			}
 		})
-		if r.calls--; r.calls == 0 {
-			r.finishOpening()
-		}
+		r.endCall()
 	})
 }
 
@@ -294,7 +328,8 @@ func (r *roll) call(at netip.AddrPort) {
 // answer, or nil if no member of this cluster answered.
 func (r *roll) ask(at netip.AddrPort, timeout time.Duration, done func(*discovery)) {
 	r.m.discover(at, r.m.card(), timeout, func(d *discovery) {
-		if d != nil && (d.Cluster == nil || d.Cluster.ID != r.m.state.Cluster.ID) {
+		if !r.m.isOwn(d) {
+			r.m.namesakes.watchSeed(at)
 			d = nil
 		}
 		for id, p := range r.found {
@@ -332,7 +367,9 @@ func (r *roll) answered(at netip.AddrPort, d *discovery) {
 	}
 	r.met[raftID(d.Host)] = true
 	seek := func(id schema.UUID, at netip.AddrPort) {
-		if _, here := r.present[id]; !here && id != d.Host {
+		if id == m.disk.host {
+			r.checkFormerAddress(at)
+		} else if _, here := r.present[id]; !here && id != d.Host {
 			r.call(at)
 		}
 	}

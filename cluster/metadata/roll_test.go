@@ -18,7 +18,8 @@ func formed(t *testing.T, seed uint64, n int) *testRing {
 	t.Helper()
 	r := newRing(t, seed, n)
 	r.startAll()
-	r.await("a cluster", 30*time.Second, r.whole)
+	// A single node elects itself only when it has a change to commit.
+	r.await("a cluster", 30*time.Second, func() bool { return r.whole() || n == 1 && r.agreed() })
 	return r
 }
 
@@ -168,6 +169,18 @@ func TestCopyOfLiveNode(t *testing.T) {
 			t.Errorf("hidden %t: the copy has disturbed the cluster", hidden)
 		}
 	}
+}
+
+// TestCopyOfSingleNode starts a copy of a node that has no peers to notice it. Only the former address reveals the original.
+func TestCopyOfSingleNode(t *testing.T) {
+	r := formed(t, 2, 1)
+	r.world.Run(time.Second)
+	twin := &node{ring: r, host: r.world.AddHost(addr(9))}
+	twin.host.Mount(r.nodes[0].host.FS().KillClone())
+	o := r.options(0)
+	o.Self.Node.Internode, o.Seeds = addr(9), nil
+	twin.start(o)
+	r.await("the copy is refused", 5*time.Second, func() bool { return strings.Contains(fmt.Sprint(twin.err), "is running at") })
 }
 
 // TestCopyAfterFastClock starts a copy just after its original. A fast clock has left their last beat in the future.

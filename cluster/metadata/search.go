@@ -2,10 +2,8 @@ package metadata
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/netip"
-	"path"
 	"slices"
 	"time"
 
@@ -56,7 +54,11 @@ type search struct {
 	// callers holds the addresses of members of any cluster that have called this node.
 	callers []netip.AddrPort
 	// This flag is set once the cluster is known to exist. This node must then not found a new one.
-	exists  bool
+	exists bool
+	// knocked is set once a cluster with this node's cluster name has called. This node then founds no cluster until unrelated is set,
+	// which means that a caller's answer has shown that this node does not belong to that cluster.
+	knocked, unrelated bool
+
 	command *Command
 	done    func(error)
 	rounds  int
@@ -67,28 +69,33 @@ type search struct {
 // Knock handles a request from a member of a cluster that this node does not belong to. Such requests come because members regularly
 // contact their seeds and each missing member.
 //
-// sameName is true if the requesting node's cluster is known to have the name that this node is configured with. If this node is new, it
-// then knows that its cluster exists. If this node has just founded a second cluster of that name, it halts.
+// sameName is true if the requesting node's cluster is known to have the name that this node is configured with. A call alone proves
+// little, because addresses are reused and most clusters have the default name. So this node asks the caller about its cluster.
 func (m *Machine) Knock(from netip.AddrPort, sameName bool) {
 	if s := m.searching; s != nil && m.state == nil {
-		if s.exists = s.exists || sameName; !slices.Contains(s.callers, from) {
+		if s.knocked = s.knocked || sameName; !slices.Contains(s.callers, from) {
 			s.callers = append(s.callers[max(len(s.callers)-maxCallers+1, 0):], from)
 			if s.wake != nil {
 				s.wake()
 			}
 		}
-	} else if sameName && m.founded && m.alone && m.halted == nil {
-		m.life.Rival = from
-		m.halt(errors.Join(m.rivalled(), m.life.save()))
+	} else if sameName && m.state != nil && m.halted == nil {
+		m.namesakes.watchCaller(from)
 	}
 }
 
-// rivalled returns the error for a node that founded a new cluster while the existing cluster of the same name did not answer.
-func (m *Machine) rivalled() error {
-	return fmt.Errorf("this node began a new cluster, but %q exists already, and its node %v looks for a member or seed here. Start this "+
-		"node with an empty folder and --seeds %v. If it has lost its folder, add --replace-address %v, or the address that it had. Rows "+
-		"written to this node since are only in its present folder. To keep that as a cluster of its own, give it another address and delete %s",
-		m.opts.Self.Cluster, m.life.Rival, m.life.Rival, m.place().Internode, path.Clean(m.life.path))
+// belongsTo reports whether this node, which has started with an empty folder, is meant for the cluster of a caller. The caller's answer
+// is d, and its cluster has this node's cluster name. A node that names only itself as a seed needs a sign that the cluster misses it.
+func (m *Machine) belongsTo(d *discovery) bool {
+	own := m.place().Internode
+	if m.opts.Replace.IsValid() || slices.ContainsFunc(m.opts.Seeds, func(a netip.AddrPort) bool { return a != own }) {
+		return true
+	}
+	// A host name follows its node to a new address. So a node that has the seed's name may be the member that does not answer.
+	if m.opts.SeedsByName && !d.Complete {
+		return true
+	}
+	return slices.ContainsFunc(d.Nodes, func(n NodeRecord) bool { return n.Internode == own || HasName(n.ID, m.opts.StableName) })
 }
 
 // This method runs one round of a new node's search for its cluster. It asks the seeds, and the nodes that have contacted this node.
@@ -111,6 +118,10 @@ func (m *Machine) search(s *search) {
 			if d == nil || d.Cluster == nil || i >= len(seeds) && d.Cluster.Name != m.opts.Self.Cluster {
 				continue
 			}
+			if i >= len(seeds) && !s.exists && !m.belongsTo(d) {
+				s.unrelated = true
+				continue
+			}
 			if best := answers[max(newest, 0)]; newest < 0 || d.Cluster.ID == best.Cluster.ID && (d.Epoch > best.Epoch || !best.has(best.Host)) {
 				newest = i
 			}
@@ -129,7 +140,7 @@ func (m *Machine) search(s *search) {
 // node, and this node has not yet asked that member for its cluster.
 func (m *Machine) consider(s *search, seeds []netip.AddrPort, answers []*discovery, called bool) {
 	own, wait := m.claim(), m.opts.Listen
-	first := own != noClaim && !s.exists && !called
+	first := own != noClaim && !s.exists && !called && (!s.knocked || s.unrelated)
 	var missing []netip.AddrPort
 	for i, d := range answers {
 		if d == nil {
@@ -166,14 +177,20 @@ func (m *Machine) again(s *search) {
 }
 
 func (m *Machine) searchIn(s *search, d time.Duration) {
+	s.wake = m.wakeable(d, func() { m.search(s) })
+}
+
+// wakeable runs f once: after the duration d, or earlier if the returned function is called.
+func (m *Machine) wakeable(d time.Duration, f func()) (wake func()) {
 	woken := false
-	s.wake = func() {
+	wake = func() {
 		if !woken {
 			woken = true
-			m.search(s)
+			f()
 		}
 	}
-	m.env.AfterFunc(d, s.wake)
+	m.env.AfterFunc(d, wake)
+	return wake
 }
 
 // This method founds a new cluster, with this node as its only member.
@@ -212,5 +229,8 @@ func (m *Machine) found() error {
 	m.opts.Joining(next.Cluster.ID)
 	m.opts.Log.Info("Began a new cluster", slog.String("name", self.Cluster), slog.String("id", next.Cluster.ID.String()))
 	m.publish(nil, nil)
+	for _, a := range m.opts.Seeds {
+		m.namesakes.watchSeed(a)
+	}
 	return nil
 }

@@ -49,15 +49,48 @@ func TestEmptyFolder(t *testing.T) {
 	}
 }
 
-// TestSeedThatIsNoMember starts a node with an empty folder that is the seed of all members, and its own only one.
+// TestSeedThatIsNoMember starts a node with an empty folder that is the seed of all members. It joins only if something besides their
+// calls says that it belongs to them. Otherwise it founds a cluster without delay.
 func TestSeedThatIsNoMember(t *testing.T) {
-	r := formed(t, 2, 3)
-	for _, n := range r.nodes {
-		n.machine.opts.Seeds = []netip.AddrPort{addr(3)}
+	plain, byName := func(*Options) {}, func(o *Options) { o.SeedsByName = true }
+	for name, c := range map[string]struct {
+		adjust      func(*Options)
+		down, joins bool
+	}{
+		"its own seed":                     {adjust: plain},
+		"its own seed, a member is down":   {adjust: plain, down: true},
+		"a host name":                      {adjust: byName},
+		"a host name, a member is down":    {adjust: byName, down: true, joins: true},
+		"a second seed":                    {adjust: func(o *Options) { o.Seeds = append(o.Seeds, netip.AddrPort{}) }, joins: true},
+		"a replacement":                    {adjust: func(o *Options) { o.Replace = addr(2) }, down: true, joins: true},
+		"the stable name of a member":      {adjust: func(o *Options) { o.StableName = "pod2" }, down: true, joins: true},
+		"a stable name that no member has": {adjust: func(o *Options) { o.StableName = "pod7" }, down: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for seed := range simulator.Seeds(t, 3) {
+				r := newRing(t, seed, 3)
+				for i := range r.nodes {
+					r.restart(i, func(o *Options) { o.StableName = fmt.Sprint("pod", i) })
+				}
+				r.await("a cluster", 30*time.Second, r.whole)
+				for _, n := range r.nodes {
+					n.machine.opts.Seeds = []netip.AddrPort{addr(3)}
+				}
+				if c.down {
+					r.nodes[2].host.Crash()
+				}
+				r.world.Run(3 * beatEvery)
+				n := r.outsider(addr(3), c.adjust)
+				n.machine.Knock(addr(0), true)
+				r.await("the start ends", map[bool]time.Duration{false: 2 * listen, true: 30 * time.Second}[c.joins], func() bool { return n.joined })
+				n.machine.Knock(addr(0), true)
+				r.world.Run(time.Second)
+				if joins := r.nodes[0].machine.State().Node(n.machine.HostID()) != nil; joins != c.joins || n.machine.halted != nil {
+					t.Errorf("the node has joined: %t; it ends with %v", joins, n.machine.halted)
+				}
+			}
+		})
 	}
-	r.nodes = append(r.nodes, &node{ring: r, host: r.world.AddHost(addr(3))})
-	r.wipe(3, ownSeed)
-	r.await("one cluster", 10*time.Second, r.whole)
 }
 
 // TestReplaceDisplaced replaces a dead node whose address another member has taken meanwhile.
@@ -99,27 +132,6 @@ func TestReplaceJustMoved(t *testing.T) {
 	}
 	if n := r.wipe(4, func(o *Options) { o.Replace = addr(7) }); n.err == nil {
 		t.Error("an address that no node had was replaced")
-	}
-}
-
-// TestRival lets a seed with an empty folder begin a cluster while all members are down. It must stop when they return,
-// and stay stopped.
-func TestRival(t *testing.T) {
-	r := formed(t, 2, 3)
-	r.nodes[1].host.Crash()
-	r.nodes[2].host.Crash()
-	clear(r.states)
-	var halted error
-	n := r.wipe(0, ownSeed, func(o *Options) { o.Halt = func(err error) { halted = err } })
-	if n.machine.Knock(addr(7), false); n.err != nil || halted != nil {
-		t.Fatalf("alone, or called by a cluster of another name: %v, %v", n.err, halted)
-	}
-	n.machine.Knock(addr(1), true)
-	r.restart(0, ownSeed)
-	for _, err := range []error{halted, n.err} {
-		if err == nil || !strings.Contains(err.Error(), "--seeds "+addr(1).String()) {
-			t.Errorf("the node goes on, or does not say what to do: %v", err)
-		}
 	}
 }
 

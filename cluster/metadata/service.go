@@ -193,6 +193,9 @@ func (s *Service) Knock(from netip.AddrPort, sameName bool) {
 	s.log.Post(func() { s.machine.Knock(from, sameName) })
 }
 
+// Namesakes returns the seeds and callers that belong to another cluster of the same name. It does not block.
+func (s *Service) Namesakes() []Namesake { return s.machine.Namesakes() }
+
 // Lost reports whether this node's folder was found to be an older copy, so that the node may lack rows.
 func (s *Service) Lost() (lost bool) {
 	s.on(func(m *Machine) { lost = m.Lost() })

@@ -44,7 +44,7 @@ var safeguards = []safeguard{
 	}},
 	{"week: a seed with an empty folder begins a second cluster", "wipe", "ring:629 wipe:349", []edit{
 		{log + "search.go", "own, wait := m.claim(), m.opts.Listen", "own, wait := m.claim(), time.Duration(0)"},
-		{log + "search.go", "} else if sameName && m.founded", "} else if false && m.founded"},
+		{log + "rival.go", "&& m.alone &&", "&& false &&"},
 	}},
 	{"week: an older copy of a folder is not noticed", "putback", "skewring:139 blackout:76 putback:394", []edit{
 		{log + "roll.go", "if m.life.lacks(d.Seen) {", "if false {"},

@@ -94,12 +94,17 @@ func (l *List) Set(texts []string) error {
 
 // ListenTime returns how long the members may take to find a new node that is one of their seeds.
 func (l *List) ListenTime() time.Duration {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if slices.ContainsFunc(l.seeds, func(s Seed) bool { return s.isName() && s.Host != "localhost" }) {
+	if l.HasNames() {
 		return listenTimeByName
 	}
 	return listenTime
+}
+
+// HasNames reports whether a seed is given as a host name whose address can change.
+func (l *List) HasNames() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(l.seeds, func(s Seed) bool { return s.isName() && s.Host != "localhost" })
 }
 
 // Resolve looks up all seeds, and returns their addresses in order. A name that has no address gives a zero value.

@@ -1,0 +1,58 @@
+package metadata
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"path"
+
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// A member that has lost its folder founds a new cluster if it is a seed and all other members are down. Its real cluster is then called
+// its rival. This file stops such a node when the rival calls, provided that the node has no rows to serve.
+
+// mustYield reports whether this node must stop in favour of the cluster of a caller, whose answer is d.
+func (m *Machine) mustYield(d *discovery) bool {
+	return (m.founded || m.hadRival) && m.alone && m.belongsTo(d) && (m.opts.HasRows == nil || !m.opts.HasRows(m.state.Schema))
+}
+
+// yield stops the node. It marks the folder, so that an automatic restart does not serve the empty cluster again.
+func (m *Machine) yield(rival netip.AddrPort) {
+	m.life.Rival, m.life.NoRows = rival, true
+	m.halt(errors.Join(m.rivalled(), m.life.save()))
+}
+
+// reviewRival removes the mark of a rival from a folder that may have rows, or that has left the address which the rival called. The
+// storage engine is not open yet. So a folder that an earlier version has marked counts as having rows if it has a user's table.
+func (m *Machine) reviewRival() {
+	self := m.self()
+	if !m.life.Rival.IsValid() || self == nil || self.Internode == m.place().Internode && (m.life.NoRows || !hasUserTables(m.state.Schema)) {
+		return
+	}
+	m.opts.Log.Warn("This node serves a cluster of its own, although another cluster of the same name has once called it. "+NamesakeAdvice,
+		slog.Any("caller", m.life.Rival))
+	m.life.Rival, m.life.NoRows, m.hadRival = netip.AddrPort{}, false, true
+	if err := m.life.save(); err != nil {
+		m.opts.Log.Warn("Cannot note that this node may serve: its next start may be refused", slog.Any("reason", err))
+	}
+}
+
+func hasUserTables(s *schema.Snapshot) bool {
+	for _, t := range s.ByID.All() {
+		if !t.Virtual && !schema.IsSystem(t.Keyspace) {
+			return true
+		}
+	}
+	return false
+}
+
+// rivalled returns the error for a node that founded a new cluster while the existing cluster of the same name did not answer.
+func (m *Machine) rivalled() error {
+	return fmt.Errorf("this node began a new cluster, but %q exists already, and its node %v looks for a member or seed here. This node had "+
+		"no rows when it was called. Set its folder %s aside, and start it with --seeds %v. If it has lost its earlier folder, add "+
+		"--replace-address %v, or the address that it had. To keep it as a cluster of its own, start it at another address. Rows in a folder "+
+		"that was set aside can be loaded with %s",
+		m.opts.Self.Cluster, m.life.Rival, path.Dir(m.life.path), m.life.Rival, m.place().Internode, loadCommand)
+}
