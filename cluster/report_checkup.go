@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/checkup"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/compaction"
@@ -17,7 +18,7 @@ import (
 // Checkup carries out nodetool checkup. It asks all nodes for their checkup.Facts, and passes them to checkup.Judge.
 func (in *Inspector) Checkup(ctx context.Context) admin.Checkup {
 	rep := in.rep
-	c := checkup.Cluster{Keyspaces: map[string]*ring.Placement{}}
+	c := checkup.Cluster{Keyspaces: map[string]*ring.Placement{}, NamesakeAdvice: metadata.NamesakeAdvice}
 	for _, t := range askAll[checkup.Facts](ctx, in, askFacts, factsTime) {
 		n := checkup.Node{Address: t.node.Internode.String(), HostID: uuidText(t.node.ID), Facts: t.answer, Silence: t.silence}
 		if t.node.Internode.Port() == rep.self.Internode.Port() {
@@ -55,6 +56,7 @@ func (in *Inspector) ownFacts(ctx context.Context) (*checkup.Facts, error) {
 	}
 	f.Encryption = rep.tableOps.encryption.Summary()
 	f.Fault, f.SickPeers = rep.health.ownFault(), rep.health.sickPeers()
+	f.Namesakes = rep.namesakes()
 	f.Stuck = rep.replica.Stuck().Writes()
 	shortage := rep.engine.Stats().SSTableMemory.Shortage
 	f.MemoryLacking, f.MemoryRaise = shortage.Bytes, shortage.Raise

@@ -14,7 +14,7 @@ import (
 // Status implements admin.Ringer. Source: StorageService.effectiveOwnership.
 func (rep *reporter) Status(keyspace string) (admin.Status, error) {
 	s := rep.state.Load()
-	out := admin.Status{Waits: rep.waits(), Clocks: rep.clocks.clockWarnings()}
+	out := admin.Status{Waits: rep.waits(), Clocks: rep.clocks.clockWarnings(), Namesakes: rep.namesakes()}
 	if keyspace == "" {
 		if keyspace = rep.keyspaceForOwnership(); keyspace == "" {
 			out.Note = "Non-system keyspaces don't have the same replication settings, effective ownership information is meaningless"
@@ -39,6 +39,14 @@ func (rep *reporter) Status(keyspace string) (admin.Status, error) {
 	}
 	slices.SortFunc(out.Members, func(a, b admin.Member) int { return compareAddresses(a.Address, b.Address) })
 	return out, nil
+}
+
+// namesakes describes each seed or caller that belongs to another cluster of the same name.
+func (rep *reporter) namesakes() (texts []string) {
+	for _, n := range rep.meta.Namesakes() {
+		texts = append(texts, n.String())
+	}
+	return texts
 }
 
 // compareAddresses compares two textual IP addresses numerically.

@@ -53,6 +53,8 @@ type Status struct {
 	Waits []string `json:"waits,omitempty"`
 	// Clocks holds warnings if this node's clock is wrong, or if a peer's clock is more than a second off.
 	Clocks []string `json:"clocks,omitempty"`
+	// Namesakes holds a warning for each seed or caller that belongs to another cluster of the same name.
+	Namesakes []string `json:"namesakes,omitempty"`
 }
 
 // UnknownLoad is the load of a node that has not reported one.

@@ -31,6 +31,8 @@ type Cluster struct {
 	// FirstPassword says that the role cassandra can still log in with the password cassandra. RolesUnread says that this could not be
 	// checked, because the roles could not be read.
 	FirstPassword, RolesUnread bool
+	// NamesakeAdvice says what to do about the nodes in Facts.Namesakes.
+	NamesakeAdvice string
 }
 
 // Node is a member of the cluster.
@@ -64,6 +66,8 @@ type Facts struct {
 	// Fault says why the node is sick, or is empty. SickPeers lists the other nodes that it has found to be sick.
 	Fault     string     `json:"fault,omitempty"`
 	SickPeers []SickPeer `json:"sick_peers,omitempty"`
+	// Namesakes holds a sentence for each seed or caller of the node that belongs to another cluster of the same name.
+	Namesakes []string `json:"namesakes,omitempty"`
 	// Schedule is the state of the node's repair scheduler: running, paused or off.
 	Schedule string `json:"schedule"`
 	// Unrepaired lists the keyspaces that have a range whose repair is overdue.
@@ -108,7 +112,7 @@ var checks = []struct {
 	ofNodes    bool
 	find       func(*Cluster) []admin.Finding
 }{
-	{"nodes", "All nodes are up and answer.", false, func(c *Cluster) []admin.Finding { return append(sickNodes(c), silentNodes(c)...) }},
+	{"nodes", "All nodes are up and answer.", false, func(c *Cluster) []admin.Finding { return slices.Concat(sickNodes(c), silentNodes(c), namesakes(c)) }},
 	{"logins", "Clients must log in, and the first password is gone.", true, logins},
 	{"permissions", "Roles may do only what they are granted.", true, permissions},
 	{"node-port", "Strangers cannot join through the port for nodes.", true, openPorts},

@@ -44,6 +44,8 @@ type call struct {
 	*parsed
 	client *Client
 	out    io.Writer
+	// errs takes warnings that must stay out of the output which other programs parse.
+	errs io.Writer
 	// json and yaml are set by the option -F. The node's answer is then printed in that format instead of as nodetool's text.
 	json, yaml bool
 	// The flag "ports" is set if each node's address is printed with its port.
@@ -137,7 +139,7 @@ func run(ctx context.Context, args []string, out, errs io.Writer) error {
 			global.values[o.names[0]] = values
 		}
 	}
-	c := &call{parsed: p, out: out, ports: global.has("-pp")}
+	c := &call{parsed: p, out: out, errs: errs, ports: global.has("-pp")}
 	switch p.value("-F") {
 	case "json":
 		c.json = true

@@ -104,6 +104,10 @@ func status(ctx context.Context, c *call) error {
 	for _, w := range r.Clocks {
 		c.printf("Warning: %s\n", w)
 	}
+	// Scripts search the output for an address to learn whether that node is a member.
+	for _, w := range r.Namesakes {
+		fmt.Fprintf(c.errs, "Warning: %s Run nodetool checkup for advice.\n", w)
+	}
 	return nil
 }
 

@@ -67,7 +67,7 @@ func poll(ctx context.Context, client *Client, every time.Duration, f func(conte
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		c := &call{parsed: new(parsed), client: client, out: io.Discard}
+		c := &call{parsed: new(parsed), client: client, out: io.Discard, errs: io.Discard}
 		for backoff.Sleep(ctx, every) == nil {
 			f(ctx, c)
 		}
