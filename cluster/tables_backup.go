@@ -32,6 +32,11 @@ func (ops *tableOps) Layout() admin.Layout {
 		Migrating: s.meta.Migration.Keyspaces,
 		Feeds:     sliceutil.Map(s.meta.Feeds, func(f *metadata.Feed) admin.SavedFeed { return feed.Save(s.meta, f) }),
 	}
+	for name := range s.meta.Debts {
+		if s.meta.Debts.Any(name, metadata.Owed, metadata.Doubtful) {
+			l.Owed = append(l.Owed, name)
+		}
+	}
 	if len(l.Migrating) > 0 {
 		l.Switched = new(s.meta.Migration.Phase == metadata.Deciding)
 	}

@@ -49,6 +49,8 @@ type Layout struct {
 	ClusterID   schema.UUID `json:"cluster_id"`
 	Partitioner string      `json:"partitioner"`
 	Epoch       uint64      `json:"epoch"`
+	// Owed lists the keyspaces in which some node has rows that their owners may lack.
+	Owed []string `json:"owed,omitempty"`
 	// Moving says that token ranges are moving to other replicas.
 	Moving bool         `json:"moving"`
 	Nodes  []LayoutNode `json:"nodes"`

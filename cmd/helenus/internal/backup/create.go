@@ -74,6 +74,9 @@ func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, err
 		o.Report.printf("Warning: the backup is complete, but cleaning up failed: %v", err)
 	}
 	m.warnOfPartial(o.Report, m.Keyspaces)
+	if len(m.Owed) > 0 {
+		o.Report.printf("Warning: the backup may lack the rows of %s that nodetool status shows as owed", strings.Join(m.Owed, ", "))
+	}
 	if err := c.noteBackup(ctx, s, m); err != nil {
 		o.Report.printf("Warning: the backup is complete, but not every node has recorded its time: %v", err)
 	}
@@ -148,6 +151,7 @@ func plan(ctx context.Context, c *Cluster, o *Options) (*Manifest, error) {
 	}
 	for _, n := range c.nodes {
 		m.Spans[n.Host] = n.Spans
+		m.Owed = sortedSet(append(m.Owed, among(n.Owed, m.Keyspaces)...))
 	}
 	if m.notePartial(ctx, c); c.hasAll() {
 		return m, nil

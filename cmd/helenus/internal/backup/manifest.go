@@ -73,6 +73,8 @@ type Manifest struct {
 	LateExpiry bool `json:"late_expiry,omitempty"`
 	// Partial lists the keyspaces that may lack rows, because a live migration was still serving them from the source cluster.
 	Partial []string `json:"partial,omitempty"`
+	// Owed lists the keyspaces that may lack rows, because former replicas had not delivered those rows to their owners yet.
+	Owed []string `json:"owed,omitempty"`
 	// Feeds lists the cluster's change feeds. It has neither their notices nor their progress.
 	Feeds []admin.SavedFeed `json:"feeds,omitempty"`
 }

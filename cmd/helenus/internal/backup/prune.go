@@ -50,5 +50,7 @@ func (m *Manifest) replaces(older *Manifest) bool {
 			}
 		}
 	}
-	return sliceutil.All(among(m.Partial, older.Keyspaces), func(name string) bool { return slices.Contains(older.Partial, name) })
+	return sliceutil.All(among(slices.Concat(m.Partial, m.Owed), older.Keyspaces), func(name string) bool {
+		return slices.Contains(older.Partial, name) || slices.Contains(older.Owed, name)
+	})
 }

@@ -20,6 +20,7 @@ func TestSuperseded(t *testing.T) {
 		"whole whole one", // --name has continued a backup of one keyspace
 		"whole -incomplete whole",
 		"whole whole -partial partial partial",
+		"whole whole -owed owed owed",
 		"-partial whole whole",
 		"-whole dropped dropped",
 		"-dropped partial partial",
@@ -40,6 +41,8 @@ func TestSuperseded(t *testing.T) {
 				m.Keyspaces = []string{"a", "b"}
 			case "partial":
 				m.Partial = []string{"a"}
+			case "owed":
+				m.Owed = []string{"a"}
 			case "dropped":
 				m.Keyspaces = m.Keyspaces[1:]
 				delete(spans, "a")
