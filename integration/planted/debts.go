@@ -1,0 +1,18 @@
+package main
+
+const (
+	debts    = "cluster/metadata/debt.go"
+	delivery = "cluster/internal/handover/deliver.go"
+	handover = "./cluster/internal/handover"
+)
+
+// debtBugs break the rule that a node removes only rows which their owners have received.
+var debtBugs = []bug{
+	{"owed: a cleanup removes owed rows", mover + "data.go", "metadata.Owed, metadata.Doubtful, metadata.Delivered", "metadata.Doubtful", handover, "TestLateDelivery"},
+	{"owed: tombstones are purged before the delivery", debts, "return len(s.Debts) > 0 &&", "return len(s.Debts) < 0 &&", handover, "TestLateDelivery"},
+	{"owed: an owner that is down counts as served", delivery, "len(d.down) == 0 && ", "", handover, "TestLateDelivery"},
+	{"owed: a move ignores the former replicas", mover + "data.go", "Parts: d.owedParts(s, m), ", "", handover, "TestReplacementCopiesOwedRows"},
+	{"owed: views keep the rows that were deleted meanwhile", "cluster/node_engine.go", " Owes: n.Members.owes,", "", handover, "TestDeliveryCorrectsViews"},
+	{"owed: the owners do not sync", delivery, "k.o.Cluster.Sync(ctx, n)", "ctx.Err()", nodes, "TestDeliverySurvivesPowerCut"},
+	{"owed: old rows without a record are delivered", delivery, "Preview: d.stage == metadata.Doubtful, ", "", nodes, "TestUnrecordedHandOver"},
+}
