@@ -220,7 +220,7 @@ func (mb *membership) EnterRing(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	return fmt.Errorf("%w while it joined: start it again with an empty folder", metadata.ErrRemoved)
+	return fmt.Errorf("%w while it joined: start it again with a new, empty folder. %s", metadata.ErrRemoved, metadata.SetAsideAdvice(mb.opts.Dir))
 }
 
 // Founded reports whether this node has created the cluster during its current run.

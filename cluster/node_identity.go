@@ -45,7 +45,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	}
 	if p := o.Peers; p != nil {
 		m.Seeds, m.Listen, m.JoinWithoutData, m.Replace, m.StayOutside = p.Seeds, p.Listen, p.JoinWithoutData, p.Replace, p.StayOutside
-		m.StableName, m.StayInDefaultRack, m.SeedsByName = p.StableName, p.StayInDefaultRack, p.SeedsByName
+		m.StableName, m.StayInDefaultRack, m.SeedsByName, m.Rejoins = p.StableName, p.StayInDefaultRack, p.SeedsByName, p.Rejoins
 		m.Up, m.Halt = n.net.Alive, func(err error) {
 			n.expelled.Store(true)
 			if !n.disks.dying.Swap(true) {
@@ -81,7 +81,7 @@ func Registered(fsys vfs.FS, dir string) (netip.AddrPort, bool) {
 func (n *Node) findSelf(s *metadata.State) (*ring.Node, error) {
 	known := s.Node(n.meta.HostID())
 	if known == nil {
-		return nil, fmt.Errorf("the cluster does not know this node any more (%w), and it can join again only with a new, empty folder. %s",
+		return nil, fmt.Errorf("the cluster does not know this node any more (%w), and it can join again only with a new, empty folder and another member among its seeds. %s",
 			metadata.ErrRemoved, metadata.SetAsideAdvice(n.opts.Dir))
 	}
 	if err := n.opts.fits(s, known); err != nil {

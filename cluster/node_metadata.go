@@ -116,7 +116,7 @@ func (n *Node) catchUp(ctx context.Context) error {
 	defer cancel()
 	err := n.meta.CatchUp(ctx, n.others())
 	if errors.Is(err, metadata.ErrRemoved) {
-		return fmt.Errorf("%w, and can join again only with a new, empty folder. %s", err, metadata.SetAsideAdvice(n.opts.Dir))
+		return fmt.Errorf("%w, and can join again only with a new, empty folder and another member among its seeds. %s", err, metadata.SetAsideAdvice(n.opts.Dir))
 	}
 	if err != nil {
 		n.opts.Log.Warn("The schema may be older than that of other nodes: no majority brings this one up to date. "+metadata.RecoverAdvice,

@@ -35,6 +35,8 @@ type PeerOptions struct {
 	SeedSource SeedSource
 	// SeedsByName says that the seeds were configured with a host name.
 	SeedsByName bool
+	// Rejoins says that a cluster has just removed this node, which now starts with a new folder. It joins the cluster that calls it.
+	Rejoins bool
 	// JoinWithoutData stands for the setting auto_bootstrap: false.
 	JoinWithoutData bool
 	// StayOutside stands for the setting join_ring: false. A new node then takes no tokens until nodetool join.

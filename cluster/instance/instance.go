@@ -46,6 +46,8 @@ type Options struct {
 	// NewCluster promises that this node's address does not belong to a member of an existing cluster. A seed then creates a new cluster
 	// at once, instead of first waiting for members to contact it.
 	NewCluster bool
+	// Rejoins says that a cluster has just removed this node, which now starts with a new folder. It joins the cluster that calls it.
+	Rejoins bool
 	// Listen opens a port. If it is nil, net.Listen is used. Listen is called for the client port each time the CQL server starts. Until
 	// that call, the embedding program must refuse clients.
 	Listen func(address string) (net.Listener, error)

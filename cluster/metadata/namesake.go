@@ -38,7 +38,7 @@ const NamesakeAdvice = "If the clusters are unrelated, correct the seeds and run
 	"nodes of one cluster, set their folders aside, and start them with --seeds naming a node of the other. Then create their tables there, " +
 	"and load the rows with " + loadCommand + "."
 
-const loadCommand = "helenus sstable load -d HOST FOLDER/KEYSPACE/TABLE-*/"
+const loadCommand = "helenus sstable load --nodes HOST FOLDER"
 
 // namesakes watches the addresses at which a Namesake may run: callers from other clusters, and seeds that have not answered as members.
 type namesakes struct {

@@ -88,7 +88,7 @@ func (m *Machine) Knock(from netip.AddrPort, sameName bool) {
 // is d, and its cluster has this node's cluster name. A node that names only itself as a seed needs a sign that the cluster misses it.
 func (m *Machine) belongsTo(d *discovery) bool {
 	own := m.place().Internode
-	if m.opts.Replace.IsValid() || slices.ContainsFunc(m.opts.Seeds, func(a netip.AddrPort) bool { return a != own }) {
+	if m.opts.Rejoins || m.opts.Replace.IsValid() || slices.ContainsFunc(m.opts.Seeds, func(a netip.AddrPort) bool { return a != own }) {
 		return true
 	}
 	// A host name follows its node to a new address. So a node that has the seed's name may be the member that does not answer.

@@ -62,6 +62,7 @@ func TestSeedThatIsNoMember(t *testing.T) {
 		"a host name":                      {adjust: byName},
 		"a host name, a member is down":    {adjust: byName, down: true, joins: true},
 		"a second seed":                    {adjust: func(o *Options) { o.Seeds = append(o.Seeds, netip.AddrPort{}) }, joins: true},
+		"a removed node that rejoins":      {adjust: func(o *Options) { o.Rejoins = true }, joins: true},
 		"a replacement":                    {adjust: func(o *Options) { o.Replace = addr(2) }, down: true, joins: true},
 		"the stable name of a member":      {adjust: func(o *Options) { o.StableName = "pod2" }, down: true, joins: true},
 		"a stable name that no member has": {adjust: func(o *Options) { o.StableName = "pod7" }, down: true},

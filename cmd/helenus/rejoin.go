@@ -41,5 +41,6 @@ func serveOrRejoin(ctx context.Context, cfg *config.Config, f *startFlags, log *
 	}
 	log.Warn("The cluster has removed this node, so it joins as a new one. Its old folder is set aside, and may hold the only copy of some rows. "+
 		metadata.LoadAdvice(aside), slog.String("folder", aside))
+	f.Rejoins = true
 	return serve(ctx, cfg, f, log)
 }
