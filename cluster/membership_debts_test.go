@@ -109,3 +109,26 @@ func TestDeliverySurvivesPowerCut(t *testing.T) {
 		}
 	})
 }
+
+// TestHintsOutliveTheirNode removes the only replica of writes at ANY, which then exist only as hints.
+func TestHintsOutliveTheirNode(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		const keys = 100
+		d := newDiverging(t, nil)
+		n, dead := d.nodes[0], d.nodes[2]
+		d.must(replicate(t, n, 1))
+		time.Sleep(10 * time.Second)
+		d.kill(dead)
+		d.awaitDown(dead)
+		for k := range keys {
+			d.must(write(t.Context(), n, d.table, keyOf(k), []byte{7: 1}, cql.Any))
+		}
+		d.must(errorOf(n.Members.RemoveNode(t.Context(), uuidText(dead.self.ID))))
+		harness.Await(t, "the hints are gone", func() bool { return len(n.Hints.pendingByHost()) == 0 })
+		for k := range keys {
+			if valueAt(t, n, d.table, keyOf(k), cql.One) != 1 {
+				t.Fatalf("key %d is lost", k)
+			}
+		}
+	})
+}

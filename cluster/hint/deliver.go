@@ -33,11 +33,11 @@ func (k *Keeper) Deliver() {
 	for _, id := range hosts {
 		addr, up, known := k.opts.Find(id)
 		switch {
-		case !known:
-			k.opts.Log.Warn("The hints for a node that has left the cluster are dropped. A repair spreads their writes, except those at ANY "+
-				"that no replica has received", slog.String("for", id.String()))
-			k.Truncate(id)
-		case up && !k.sending[id]:
+		case k.sending[id]:
+		case !known: // the hint of a write at ANY may be its only copy
+			k.sending[id] = true
+			k.send(id, netip.AddrPort{})
+		case up:
 			k.opts.Log.Info("Sending hints", slog.Any("to", addr))
 			k.sending[id] = true
 			k.send(id, addr)

@@ -22,6 +22,7 @@ import (
 type Env interface {
 	Now() time.Time
 	AfterFunc(d time.Duration, f func()) (stop func())
+	// Call gets the zero address for a hint whose node has left the cluster. It must then send the hint to a current replica.
 	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -53,6 +54,17 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 	if ms = r.sift(ms, made, age); len(ms) == 0 {
 		end(nil)
 		return
+	}
+	if !to.IsValid() {
+		var heir *ring.Node
+		if p := r.opts.Placement(ms[0].Table); p != nil && p.Other() == nil { // a running move may already have copied the range
+			heir = sliceutil.Find(p.Replicas(ms[0].Token), r.opts.Alive)
+		}
+		if heir == nil {
+			end(errNotYet)
+			return
+		}
+		to, m.To = heir.Internode, heir.ID
 	}
 	send := func(v messaging.Verb, head int64, then func([]byte, error)) {
 		m.Verb, m.Body = v, request.EncodeMutations(binary.LittleEndian.AppendUint64(nil, uint64(head)), ms)
