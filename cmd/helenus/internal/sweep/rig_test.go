@@ -66,6 +66,8 @@ type node struct {
 	failWrites string
 	// wrap, unless nil, wraps the node's file system from its next start.
 	wrap func(vfs.FS) vfs.FS
+	// awaitsCallers makes an empty seed wait for the calls of an existing cluster before it founds one, as helenus start does.
+	awaitsCallers bool
 
 	// The rest belongs to one run. run is nil while the node is down.
 	run    *instance.Instance
@@ -199,26 +201,34 @@ func (n *node) start() error {
 	if n.run != nil {
 		return nil
 	}
-	budget, err := instance.Share(n.cfg, 8)
-	if err != nil {
-		return err
-	}
 	n.peers = faultnet.New(harness.Dialer(n.rig.t))
-	options := &instance.Options{
-		NewCluster: true, Listen: n.listen, Dial: n.dial, AdminGiven: true, FailWrites: n.failWrites,
-		FS: &vfs.Faulty{FS: n.disk, Hook: n.before}, Disk: n.wrap,
-	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
+	run, err := n.launch(ctx)
+	if err == nil {
+		n.run = run
+	}
+	return err
+}
+
+// launch is the part of a start that may run in another goroutine. The caller sets n.peers before it, and n.run after it.
+func (n *node) launch(ctx context.Context) (*instance.Instance, error) {
+	budget, err := instance.Share(n.cfg, 8)
+	if err != nil {
+		return nil, err
+	}
+	options := &instance.Options{
+		NewCluster: !n.awaitsCallers, Listen: n.listen, Dial: n.dial, AdminGiven: true, FailWrites: n.failWrites,
+		FS: &vfs.Faulty{FS: n.disk, Hook: n.before}, Disk: n.wrap,
+	}
 	run, err := instance.Launch(ctx, n.cfg, options, &budget, slog.New(slog.NewTextHandler(&n.log, nil)))
 	if err != nil {
-		return fmt.Errorf("%s: %w", n, err)
+		return nil, fmt.Errorf("%s: %w", n, err)
 	}
 	if err := run.Accept(); err != nil {
-		return errors.Join(err, run.Close())
+		return nil, errors.Join(err, run.Close())
 	}
-	n.run = run
-	return nil
+	return run, nil
 }
 
 // listen opens a free port in place of the one that the settings name.
@@ -337,7 +347,12 @@ func (n *node) nodetool(args ...string) (string, error) {
 	if n.run == nil {
 		return "", fmt.Errorf("%s is down", n)
 	}
-	host, port, _ := net.SplitHostPort(n.run.AdminAddress())
+	return n.nodetoolAt(n.run.AdminAddress(), args...)
+}
+
+// nodetoolAt is nodetool for another goroutine, during which the node may be stopped. It takes the address of the admin endpoint.
+func (n *node) nodetoolAt(address string, args ...string) (string, error) {
+	host, port, _ := net.SplitHostPort(address)
 	ctx, cancel := context.WithTimeout(harness.Context(n.rig.t), patience)
 	defer cancel()
 	var out logBuffer
