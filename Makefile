@@ -7,6 +7,7 @@ CUTS      ?= 20000
 SEEDS     ?= 2000
 KINDS     ?= Registers|ConditionalWrites|SyncedVotes|Electorate|Hints|Rows|Counters|Batches|Views|Faults|Members|FirstNode|Moves|Repair|Days|Transactions|Feeds
 WEEKS     ?= 500
+SHIFTS    ?= 300
 ORIGIN    ?= 5.0.6
 MOVES     ?= 10
 BIN       := bin/helenus
@@ -22,7 +23,7 @@ EARLIER_CHART ?= eac56afa
 # make versions runs this build beside each of these earlier releases.
 RELEASED ?= eac56afa 11f918d7
 
-NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year model indexes powercuts sweep abuse multiply instructions \
+NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year model indexes powercuts sweep hurried abuse multiply instructions \
 	clients tutorial sstables encryption stores feeds medusa migrate versions alerts
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
@@ -124,7 +125,7 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 	TEST_TIER=2 $(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
 
 ##@ Long campaigns of generated cases
-.PHONY: fuzz model indexes powercuts sweep simulate simulate-large simulate-repair year simulate-migration badweek versions planted abuse multiply
+.PHONY: fuzz model indexes powercuts sweep hurried simulate simulate-large simulate-repair year simulate-migration badweek versions planted abuse multiply
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
@@ -140,6 +141,9 @@ powercuts: ## CUTS (20000) random power cuts of the storage engine, each opened 
 
 sweep: ## every kind of file with failing writes and damage, every pair of operations, and histories of the schema; CI runs a sample
 	cd cmd/helenus/internal/sweep && TEST_TIER=3 HELENUS_SWEEP=all $(GO) test -tags invariants -count=1 -timeout 0 -parallel 8
+
+hurried: ## SHIFTS (300) seeds of an operator who changes the ring and the replication in a hurry, and must lose no row
+	CGO_ENABLED=0 TEST_SEEDS=$(SHIFTS) $(GO) test -trimpath -vet=off -tags invariants ./cmd/helenus/internal/sweep -run TestHurriedOperator -count=1 -timeout 0 -v
 
 # Each process runs 50 seeds: one that runs thousands grows to over 12 GB.
 simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind

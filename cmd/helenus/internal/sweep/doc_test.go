@@ -9,6 +9,8 @@
 // calls each verb in each state of a node. make sweep runs the whole of each sweep, and not a sample.
 // HELENUS_ENCRYPTED=1 gives all nodes a key.
 //
+// TestHurriedOperator changes the ring and the replication at random, and checks that no row is lost. make hurried runs 300 seeds.
+//
 // TestCostsOfLargeTables counts what each kind of statement and of background work costs on a small table and on large ones.
 package sweep
 
