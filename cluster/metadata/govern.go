@@ -10,6 +10,8 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // A silent member still counts as up for this many ticks.
@@ -55,9 +57,14 @@ func (m *Machine) wantedChanges() (changes []*raftpb.ConfChangeSingle) {
 	if changes = m.removals(nodes); len(changes) > 0 {
 		return changes
 	}
-	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *ring.Node) bool { return m.state.leaves(n.ID) })
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *ring.Node) bool { return m.departs(n.ID) })
 	candidates := m.candidates()
-	want := wantedVoters(nodes, m.id, m.votes, m.missed, func(id uint64) bool { return candidates[id] })
+	candidate := func(id uint64) bool { return candidates[id] }
+	want := wantedVoters(nodes, m.id, m.votes, m.missed, candidate)
+	// A voter keeps its vote through a short absence. But a departing node must not leave the votes to a majority that is down.
+	if len(nodes) < len(m.state.Topology.Nodes()) && 2*sliceutil.Count(want, m.isDown) >= len(want) {
+		want = wantedVoters(nodes, m.id, m.votes, m.isDown, candidate)
+	}
 	for _, id := range want {
 		if !m.votes(id) {
 			add(raftpb.ConfChangeAddNode, id)
@@ -69,10 +76,16 @@ func (m *Machine) wantedChanges() (changes []*raftpb.ConfChangeSingle) {
 			add(raftpb.ConfChangeAddLearnerNode, id)
 		}
 	}
-	if len(changes) == 0 && m.state.leaves(m.disk.host) {
+	if len(changes) == 0 && m.departs(m.disk.host) {
 		m.handOver(nodes)
 	}
 	return changes
+}
+
+// departs reports whether a node must give up its vote before it leaves the cluster. That holds for a node that is being decommissioned.
+// It also holds for this node, the leader, if it was declared dead, because it may be the only voter.
+func (m *Machine) departs(node schema.UUID) bool {
+	return m.state.leaves(node) || node == m.disk.host && m.state.IsLost(node)
 }
 
 // tooEarly reports whether a command must wait because it would remove a node that is still a Raft voter. After such a removal, the other
@@ -82,7 +95,9 @@ func (m *Machine) tooEarly(c *Command) bool {
 		return false
 	}
 	x := m.state.Move(c.Move.Move)
-	return x != nil && x.Kind == Leaving && (m.votes(raftID(x.Node)) || len(m.members.GetVotersOutgoing()) > 0)
+	return x != nil && slices.ContainsFunc(x.Tokens, func(c TokenChange) bool {
+		return m.departs(c.Node) && (m.votes(raftID(c.Node)) || len(m.members.GetVotersOutgoing()) > 0)
+	})
 }
 
 // This method returns the Raft membership changes that drop the nodes which have left the cluster. Each removal is delayed, so that the
@@ -121,6 +136,13 @@ func (m *Machine) votes(id uint64) bool { return slices.Contains(m.members.GetVo
 // This method reports whether a member has been silent for so long that the member should stop being a Raft voter.
 func (m *Machine) missed(id uint64) bool {
 	return id != m.id && time.Duration(m.lastSeen[id])*tick > m.opts.Limits.Absence
+}
+
+// isDown reports whether a member does not answer now.
+func (m *Machine) isDown(id uint64) bool {
+	return slices.ContainsFunc(m.roll.others(), func(n *ring.Node) bool {
+		return raftID(n.ID) == id && (m.lastSeen[id] >= recently || m.roll.isMissing(n))
+	})
 }
 
 // candidates returns the members that are up and have nearly caught up.
