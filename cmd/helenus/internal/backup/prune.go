@@ -50,7 +50,10 @@ func (m *Manifest) replaces(older *Manifest) bool {
 			}
 		}
 	}
-	return sliceutil.All(among(slices.Concat(m.Partial, m.Owed), older.Keyspaces), func(name string) bool {
-		return slices.Contains(older.Partial, name) || slices.Contains(older.Owed, name)
-	})
+	return sliceutil.All(among(m.Keyspaces, older.Keyspaces), func(name string) bool { return !m.mayLackRows(name) || older.mayLackRows(name) })
+}
+
+// mayLackRows reports whether the backup may hold only a part of a keyspace that it has copied.
+func (m *Manifest) mayLackRows(keyspace string) bool {
+	return m.SkippedNodes || slices.Contains(m.Partial, keyspace) || slices.Contains(m.Owed, keyspace)
 }

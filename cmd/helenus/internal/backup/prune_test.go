@@ -21,6 +21,8 @@ func TestSuperseded(t *testing.T) {
 		"whole -incomplete whole",
 		"whole whole -partial partial partial",
 		"whole whole -owed owed owed",
+		"whole whole -skipped skipped skipped",
+		"-skipped whole whole",
 		"-partial whole whole",
 		"-whole dropped dropped",
 		"-dropped partial partial",
@@ -43,6 +45,8 @@ func TestSuperseded(t *testing.T) {
 				m.Partial = []string{"a"}
 			case "owed":
 				m.Owed = []string{"a"}
+			case "skipped":
+				m.SkippedNodes = true
 			case "dropped":
 				m.Keyspaces = m.Keyspaces[1:]
 				delete(spans, "a")
