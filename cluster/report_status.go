@@ -7,8 +7,10 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Status implements admin.Ringer. Source: StorageService.effectiveOwnership.
@@ -42,11 +44,8 @@ func (rep *reporter) Status(keyspace string) (admin.Status, error) {
 }
 
 // namesakes describes each seed or caller that belongs to another cluster of the same name.
-func (rep *reporter) namesakes() (texts []string) {
-	for _, n := range rep.meta.Namesakes() {
-		texts = append(texts, n.String())
-	}
-	return texts
+func (rep *reporter) namesakes() []string {
+	return sliceutil.Append(nil, rep.meta.Namesakes(), metadata.Namesake.String)
 }
 
 // compareAddresses compares two textual IP addresses numerically.

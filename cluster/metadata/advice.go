@@ -2,10 +2,13 @@ package metadata
 
 import "cmp"
 
+// loadCommand loads the data folder whose path follows it.
+const loadCommand = "helenus sstable load --nodes HOST"
+
 // LoadAdvice tells the operator how to bring the rows of a stopped node's data folder into a running cluster. If the path of the folder
 // is not known, pass "". The text consists of whole sentences, and lacks the last full stop.
 func LoadAdvice(folder string) string {
-	return "To bring the rows of the old folder into the cluster, run `helenus sstable load --nodes HOST " + cmp.Or(folder, "FOLDER") +
+	return "To bring the rows of the old folder into the cluster, run `" + loadCommand + " " + cmp.Or(folder, "FOLDER") +
 		"`. Rows that were deleted since can come back with them, if their tombstones have been purged"
 }
 

@@ -188,19 +188,15 @@ func (s *State) uncopied(x *ring.Shift) []*ring.Node {
 
 // oweAfterEntry records the debts that arise when a node enters the ring without a move.
 func (s *State) oweAfterEntry(before *ring.Topology, r *Register) {
-	hasData := r.Bare
-	for name, ks := range s.Schema.Keyspaces.All() {
-		hasData = hasData || !ks.Virtual && !schema.IsSystem(name) && CanBeOwed(ks)
-	}
-	if hasData {
+	if r.Bare || hasUserTables(s.Schema) {
 		s.owe(s.betweenRings(before, s.Topology), s.uncopied)
 	}
 }
 
 // oweAfterMove records what a move that is about to end has left uncopied. An ordinary move leaves nothing.
-func (s *State) oweAfterMove(m *Move) {
+func (s *State) oweAfterMove(m *Move, shifts Shifts) {
 	lost := func(n *ring.Node) bool { return s.IsLost(n.ID) }
-	s.owe(s.Shifts(m), func(x *ring.Shift) []*ring.Node {
+	s.owe(shifts, func(x *ring.Shift) []*ring.Node {
 		switch l := s.lost(m.Node); {
 		// The move is cancelled. If all old replicas are dead, what the move has copied so far is the last copy.
 		case !switched(m):

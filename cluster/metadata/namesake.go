@@ -36,9 +36,7 @@ func (n Namesake) String() string {
 // NamesakeAdvice tells an operator what to do about a Namesake.
 const NamesakeAdvice = "If the clusters are unrelated, correct the seeds and run nodetool reloadseeds. To make them one, drain and stop the " +
 	"nodes of one cluster, set their folders aside, and start them with --seeds naming a node of the other. Then create their tables there, " +
-	"and load the rows with " + loadCommand + "."
-
-const loadCommand = "helenus sstable load --nodes HOST FOLDER"
+	"and load the rows with " + loadCommand + " FOLDER."
 
 // namesakes watches the addresses at which a Namesake may run: callers from other clusters, and seeds that have not answered as members.
 type namesakes struct {

@@ -53,6 +53,6 @@ func (m *Machine) rivalled() error {
 	return fmt.Errorf("this node began a new cluster, but %q exists already, and its node %v looks for a member or seed here. This node had "+
 		"no rows when it was called. Set its folder %s aside, and start it with --seeds %v. If it has lost its earlier folder, add "+
 		"--replace-address %v, or the address that it had. To keep it as a cluster of its own, start it at another address. Rows in a folder "+
-		"that was set aside can be loaded with %s",
+		"that was set aside can be loaded with %s FOLDER",
 		m.opts.Self.Cluster, m.life.Rival, path.Dir(m.life.path), m.life.Rival, m.place().Internode, loadCommand)
 }

@@ -295,12 +295,13 @@ func (step *MoveStep) advance(s *State) error {
 // This method removes a move from the state. If reads have already switched to the new replicas, the move is completed. Otherwise it is
 // canceled.
 func (s *State) end(m *Move) {
-	s.oweAfterMove(m)
+	shifts := s.Shifts(m)
+	s.oweAfterMove(m, shifts)
 	surplus := (*ring.Shift).Gainers
 	if switched(m) {
 		surplus = (*ring.Shift).Losers
 	}
-	for _, n := range s.Shifts(m).Nodes(surplus) {
+	for _, n := range shifts.Nodes(surplus) {
 		s.Unclean = append(slices.DeleteFunc(s.Unclean, func(u Unclean) bool { return u.Node == n.ID }), Unclean{n.ID, s.Epoch})
 	}
 	s.Moves = slices.DeleteFunc(s.Moves, func(x *Move) bool { return x.ID == m.ID })

@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
-// delivery is what one node holds of one keyspace in one stage, and who is to receive it.
+// delivery lists the ranges of one node's debts in one keyspace and one stage, and the owners that must receive their rows.
 type delivery struct {
 	keyspace string
 	stage    metadata.Stage

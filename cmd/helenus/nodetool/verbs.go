@@ -471,9 +471,7 @@ func refresh(ctx context.Context, c *call) error {
 }
 
 func (c *call) warnOfImport(r admin.ImportResult) {
-	if r.Warning != "" {
-		c.printf("WARNING: %s\n", r.Warning)
-	}
+	c.warn(admin.Warned{Warning: r.Warning})
 }
 
 func importTables(ctx context.Context, c *call) error {
