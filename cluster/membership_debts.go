@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/netip"
 	"slices"
 	"time"
@@ -39,6 +40,12 @@ func (mb *membership) settleDebts() {
 // owes reports whether this node has yet to deliver rows of a keyspace.
 func (mb *membership) owes(keyspace string) bool {
 	return len(mb.metadata().Held(mb.self.ID, keyspace, metadata.Owed)) > 0
+}
+
+// snapshotDoubtful implements mover.Data.Snapshot.
+func (mb *membership) snapshotDoubtful(ctx context.Context, prefix string, tables []*schema.Table) (tag string, err error) {
+	tag = fmt.Sprintf("%s-%d", prefix, mb.engine.Snapshots().Stamp(time.Now()))
+	return tag, mb.engine.Snapshots().Take(ctx, tag, mb.snapshotOptions(0), ids(tables)...)
 }
 
 // debtCluster implements handover.Cluster.

@@ -37,6 +37,41 @@ func (u *upgraded) Report(ctx context.Context, r *metadata.DebtReport) error {
 	return u.debtCluster.Report(ctx, r)
 }
 
+func auditAsUpgraded(ctx context.Context, n *Node) error {
+	return handover.New(handover.Options{
+		Cluster: &upgraded{debtCluster: debtCluster{n.core}}, Self: n.self, Partitioner: n.opts.Partitioner, Engine: n.engine, Now: time.Now,
+	}).Audit(ctx)
+}
+
+// TestRegainedRangeHidesDoubtfulRows gives a node old rows that their owners lack, as if they had deleted them and purged the tombstones.
+// The node then regains all ranges. It must not serve those rows, and must have its own rows and all that clients write meanwhile.
+func TestRegainedRangeHidesDoubtfulRows(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		const keys = 100
+		d := newDiverging(t, nil)
+		n := d.nodes[0]
+		d.must(replicate(t, n, 1))
+		time.Sleep(10 * time.Second)
+		d.put(0, keys, 1, n)
+		var want []int64
+		for k := range keys {
+			want = append(want, valueAt(t, n, d.table, keyOf(k), cql.One))
+		}
+		d.must(auditAsUpgraded(t.Context(), n), replicate(t, n, 3))
+		for ; !n.metadata().AtRest() && len(want) < 10*keys; want = append(want, 2) {
+			d.must(write(t.Context(), n, d.table, keyOf(len(want)), []byte{7: 2}, cql.All))
+			time.Sleep(50 * time.Millisecond)
+		}
+		for k, v := range want {
+			d.expect(k, k+1, v, d.nodes...)
+		}
+		d.expectSnapshot(n, "owed-")
+		if s := n.metadata(); !s.AtRest() || len(s.Debts) > 0 {
+			t.Errorf("the moves %v and the debts %v are left", s.Moves, s.Debts)
+		}
+	})
+}
+
 // TestUnrecordedHandOver gives a node rows that it does not own, as a hand-over under an older version does. Only rows that cannot have
 // been deleted unnoticed may be delivered, and only rows that their owners have may be removed.
 func TestUnrecordedHandOver(t *testing.T) {
@@ -67,9 +102,7 @@ func TestUnrecordedHandOver(t *testing.T) {
 						d.must(x.replica.Apply(ms))
 					}
 				}
-				d.must(handover.New(handover.Options{
-					Cluster: &upgraded{debtCluster: debtCluster{n.core}}, Self: n.self, Partitioner: n.opts.Partitioner, Engine: n.engine, Now: time.Now,
-				}).Audit(t.Context()))
+				d.must(auditAsUpgraded(t.Context(), n))
 				cleanup := func(a admin.CleanupArguments, doubtful bool) {
 					warning, err := n.Tables.Cleanup(t.Context(), a, []*schema.Table{d.table})
 					d.must(err)

@@ -58,8 +58,12 @@ type Data struct {
 	// Learner returns a new Learner. It is called once for each call of Copy.
 	Learner func() Learner
 	// Audit returns when the metadata have all debts of this node. Before that, "not owned" does not mean that the owner has a row.
-	Audit   func(context.Context) error
-	Streams *stream.Service
+	Audit func(context.Context) error
+	// Snapshot takes a snapshot that never expires, and returns its name, which begins with the prefix. EndDoubt ends this node's
+	// doubtful debts in some ranges. Both are called only on a node with such debts.
+	Snapshot func(ctx context.Context, prefix string, tables []*schema.Table) (tag string, err error)
+	EndDoubt func(ctx context.Context, keyspace string, ranges token.Ranges) error
+	Streams  *stream.Service
 	// Sessions is how many streams are open at once.
 	Sessions int
 	// Window limits the bytes in flight from distant nodes (see coordinator.Sweep.Window). The value 0 turns off all parallel requests,
@@ -132,9 +136,9 @@ type piece struct {
 
 // Copy copies the data that this node needs for a move, and returns when they are durable.
 func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) error {
-	// A cleanup that began before the move may still remove rows of the gained ranges. The copy must not count on those rows.
-	d.cleaning.Lock()
-	d.cleaning.Unlock() //nolint:staticcheck // the lock is only waited for
+	if err := d.setDoubtfulAside(ctx, m.ID); err != nil {
+		return err
+	}
 	pieces, err := d.prepare(ctx, s, m)
 	if err != nil {
 		return err
@@ -402,17 +406,25 @@ func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) erro
 		if err := d.Audit(ctx); err != nil {
 			return err
 		}
-		// The table has a damaged SSTable. A cleanup would stop the rescue of that SSTable's readable rows.
-		if slices.ContainsFunc(d.Engine.Damaged(), func(x *schema.Table) bool { return x.ID == t.ID }) {
-			return fmt.Errorf("%s.%s has a damaged SSTable, which the node replaces first", t.Keyspace, t.Name)
+		if err := d.keepOnly(ctx, t, func() []token.Range { return d.kept(t) }, jobs); err != nil {
+			return err
 		}
-		err := d.Engine.Flush(ctx, t.ID)
-		if err == nil {
-			err = d.Engine.Compactions().CleanupBy(ctx, t.ID, func() []token.Range { return d.kept(t) }, jobs)
-		}
-		if _, dropped := d.Engine.Dir(t.ID); err != nil && dropped == nil {
-			return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
-		}
+	}
+	return nil
+}
+
+// keepOnly removes the partitions of a table that lie outside the ranges which the callback returns. The caller holds d.cleaning.
+func (d *Data) keepOnly(ctx context.Context, t *schema.Table, keep func() []token.Range, jobs int) error {
+	// The table has a damaged SSTable. A cleanup would stop the rescue of that SSTable's readable rows.
+	if slices.ContainsFunc(d.Engine.Damaged(), func(x *schema.Table) bool { return x.ID == t.ID }) {
+		return fmt.Errorf("%s.%s has a damaged SSTable, which the node replaces first", t.Keyspace, t.Name)
+	}
+	err := d.Engine.Flush(ctx, t.ID)
+	if err == nil {
+		err = d.Engine.Compactions().CleanupBy(ctx, t.ID, keep, jobs)
+	}
+	if _, dropped := d.Engine.Dir(t.ID); err != nil && dropped == nil {
+		return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
 	}
 	return nil
 }
@@ -441,6 +453,11 @@ func (d *Data) kept(t *schema.Table) []token.Range {
 	if len(token.Union(d.Partitioner, wholeRing...).Without(keep)) == 0 {
 		return wholeRing
 	}
+	return d.withLowestToken(keep)
+}
+
+// withLowestToken completes the ranges that a cleanup keeps.
+func (d *Data) withLowestToken(keep token.Ranges) []token.Range {
 	if least := d.Partitioner.Min(); len(keep) == 0 || keep[0].Start == least {
 		// The lowest token belongs to the empty key. No ordinary range holds that token, because a range excludes its start. So add a
 		// range that holds only the lowest token.

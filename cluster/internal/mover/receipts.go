@@ -2,7 +2,9 @@ package mover
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 
 	"github.com/helenusdb/helenus/cluster/stream"
@@ -34,3 +36,11 @@ func (r Receipts) add(move uint64, from schema.UUID, w stream.Want) {
 }
 
 func (r Receipts) clear() { _ = vfs.RemoveAll(r.FS, r.Dir) }
+
+// revoke removes all receipts durably. Its error matters, because the caller is about to remove streamed rows.
+func (r Receipts) revoke() error {
+	if err := vfs.RemoveAll(r.FS, r.Dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return r.FS.SyncDir(path.Dir(r.Dir))
+}
