@@ -66,6 +66,8 @@ type discovery struct {
 	HasData bool         `json:"has_data,omitempty"`
 	// Complete says that the node reaches all other members. Only a request without a card gets it, and earlier versions never set it.
 	Complete bool `json:"complete,omitempty"`
+	// NamedSeeds comes together with Complete, and holds the result of Options.NamedSeeds. It is nil if that is unknown.
+	NamedSeeds []netip.AddrPort `json:"named_seeds,omitzero"`
 	// Moves says that the node supports the commands that move data.
 	Moves      bool   `json:"moves,omitempty"`
 	Generation uint64 `json:"generation,omitempty"`
@@ -116,8 +118,8 @@ func (m *Machine) membersSum() uint64 {
 
 func (m *Machine) place() place { return place{m.opts.Self.Node.Internode, m.opts.Self.Node.Native} }
 
-// This method returns this node's answer to a Discover request, without the fields Seen, Twin, HasData and Complete. The parameter
-// "members" is the checksum that the requesting node sent in card.Members, or 0.
+// This method returns this node's answer to a Discover request, without the fields Seen, Twin, HasData, Complete and NamedSeeds. The
+// parameter "members" is the checksum that the requesting node sent in card.Members, or 0.
 func (m *Machine) describe(members uint64) *discovery {
 	d := &discovery{Host: m.disk.host, Moves: true, Format: format.Newest}
 	if m.state == nil {
@@ -153,6 +155,9 @@ func (m *Machine) discovered(r *messaging.Request, reply func([]byte, error)) {
 	case err != nil:
 		d.HasData = m.opts.HasData != nil && m.state != nil && m.opts.HasData(m.state.Schema)
 		d.Complete = m.state != nil && !slices.ContainsFunc(m.roll.others(), m.roll.isMissing)
+		if m.opts.NamedSeeds != nil {
+			d.NamedSeeds = m.opts.NamedSeeds()
+		}
 	case m.state == nil:
 		m.Knock(c.Internode, false)
 	case c.Cluster == m.state.Cluster.ID && c.Host != m.disk.host:

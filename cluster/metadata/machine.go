@@ -51,6 +51,8 @@ type Options struct {
 	Seeds []netip.AddrPort
 	// SeedsByName says that the seeds were configured with a host name.
 	SeedsByName bool
+	// NamedSeeds, unless nil, returns the addresses to which those names lead now. It must not block.
+	NamedSeeds func() []netip.AddrPort
 	// Rejoins says that a cluster has just removed this node, which now starts with a new folder. It joins the cluster that calls it.
 	Rejoins bool
 	// Listen is how long a new node waits before it founds a new cluster. The wait gives the members of an existing cluster time to

@@ -91,8 +91,9 @@ func (m *Machine) belongsTo(d *discovery) bool {
 	if m.opts.Rejoins || m.opts.Replace.IsValid() || slices.ContainsFunc(m.opts.Seeds, func(a netip.AddrPort) bool { return a != own }) {
 		return true
 	}
-	// A host name follows its node to a new address. So a node that has the seed's name may be the member that does not answer.
-	if m.opts.SeedsByName && !d.Complete {
+	// A host name follows its node to a new address. So a node to which the name of the caller's own seed leads is taken for the member
+	// that does not answer. An earlier version does not say where its names lead.
+	if m.opts.SeedsByName && !d.Complete && (d.NamedSeeds == nil || slices.Contains(d.NamedSeeds, own)) {
 		return true
 	}
 	return slices.ContainsFunc(d.Nodes, func(n NodeRecord) bool { return n.Internode == own || HasName(n.ID, m.opts.StableName) })

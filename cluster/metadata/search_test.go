@@ -55,17 +55,20 @@ func TestSeedThatIsNoMember(t *testing.T) {
 	plain, byName := func(*Options) {}, func(o *Options) { o.SeedsByName = true }
 	for name, c := range map[string]struct {
 		adjust      func(*Options)
+		named       []netip.AddrPort
 		down, joins bool
 	}{
-		"its own seed":                     {adjust: plain},
-		"its own seed, a member is down":   {adjust: plain, down: true},
-		"a host name":                      {adjust: byName},
-		"a host name, a member is down":    {adjust: byName, down: true, joins: true},
-		"a second seed":                    {adjust: func(o *Options) { o.Seeds = append(o.Seeds, netip.AddrPort{}) }, joins: true},
-		"a removed node that rejoins":      {adjust: func(o *Options) { o.Rejoins = true }, joins: true},
-		"a replacement":                    {adjust: func(o *Options) { o.Replace = addr(2) }, down: true, joins: true},
-		"the stable name of a member":      {adjust: func(o *Options) { o.StableName = "pod2" }, down: true, joins: true},
-		"a stable name that no member has": {adjust: func(o *Options) { o.StableName = "pod7" }, down: true},
+		"its own seed":                      {adjust: plain},
+		"its own seed, a member is down":    {adjust: plain, down: true},
+		"a host name":                       {adjust: byName},
+		"the seed's name, a member is down": {adjust: byName, named: []netip.AddrPort{addr(3)}, down: true, joins: true},
+		"another name, a member is down":    {adjust: byName, named: []netip.AddrPort{}, down: true},
+		"a name, an older member is down":   {adjust: byName, down: true, joins: true},
+		"a second seed":                     {adjust: func(o *Options) { o.Seeds = append(o.Seeds, netip.AddrPort{}) }, joins: true},
+		"a removed node that rejoins":       {adjust: func(o *Options) { o.Rejoins = true }, joins: true},
+		"a replacement":                     {adjust: func(o *Options) { o.Replace = addr(2) }, down: true, joins: true},
+		"the stable name of a member":       {adjust: func(o *Options) { o.StableName = "pod2" }, down: true, joins: true},
+		"a stable name that no member has":  {adjust: func(o *Options) { o.StableName = "pod7" }, down: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range simulator.Seeds(t, 3) {
@@ -76,6 +79,7 @@ func TestSeedThatIsNoMember(t *testing.T) {
 				r.await("a cluster", 30*time.Second, r.whole)
 				for _, n := range r.nodes {
 					n.machine.opts.Seeds = []netip.AddrPort{addr(3)}
+					n.machine.opts.NamedSeeds = func() []netip.AddrPort { return c.named }
 				}
 				if c.down {
 					r.nodes[2].host.Crash()
