@@ -61,7 +61,7 @@ func (k *Keeper) send(id schema.UUID, addr netip.AddrPort) {
 	}
 	if f.failedReads = 0; err != nil {
 		k.opts.Log.Error("Hints are lost", slog.String("file", f.name()), slog.Any("reason", err))
-		next = f.size
+		next, f.undelivered = f.size, !errors.Is(err, fs.ErrNotExist)
 	}
 	left, failed := len(hints), false
 	begun := k.env.Now()
@@ -72,7 +72,7 @@ func (k *Keeper) send(id schema.UUID, addr netip.AddrPort) {
 			return
 		}
 		if f.read = next; next >= f.size {
-			k.remove(f)
+			k.finish(f)
 		}
 		wait := time.Duration(0)
 		if k.opts.Throttle > 0 {
@@ -87,6 +87,9 @@ func (k *Keeper) send(id schema.UUID, addr netip.AddrPort) {
 	for _, h := range hints {
 		bytes += len(h)
 		k.env.Call(addr, messaging.Message{Verb: messaging.Hint, To: id, Body: h, Timeout: hintTimeout}, func(_ []byte, err error) {
+			if errors.Is(err, ErrExpired) {
+				f.undelivered, err = true, nil
+			}
 			failed = failed || err != nil
 			if err == nil {
 				k.sent.Add(1)
@@ -112,14 +115,19 @@ func (k *Keeper) end(id schema.UUID, all bool) {
 	k.opts.Log.Info("All hints were taken", slog.String("by", id.String()))
 }
 
-// remove deletes a hint file, and subtracts the file's size from the total for its target node.
-func (k *Keeper) remove(f *file) {
+// forget takes a hint file off the list, and subtracts the file's size from the total for its target node.
+func (k *Keeper) forget(f *file) {
 	k.files = slices.DeleteFunc(k.files, func(x *file) bool { return x == f })
 	k.mu.Lock()
 	if k.bytes[f.host] -= f.size; k.bytes[f.host] <= 0 {
 		delete(k.bytes, f.host)
 	}
 	k.mu.Unlock()
+}
+
+// remove deletes a hint file.
+func (k *Keeper) remove(f *file) {
+	k.forget(f)
 	if err := k.opts.FS.Remove(path.Join(k.opts.Dir, f.name())); err != nil {
 		k.opts.Log.Error("Cannot remove a hint file: its hints will be sent again", slog.Any("reason", err))
 	}

@@ -113,13 +113,19 @@ type file struct {
 	read int64
 	// failedReads counts the consecutive deliveries that could not read the file.
 	failedReads int
+	// undelivered is set once a hint of the file was too old or unreadable. prefix is asidePrefix after the file was set aside for that.
+	undelivered bool
+	prefix      string
 }
 
-func (f *file) name() string { return fmt.Sprintf("%s-%d%s", f.host, f.seq, suffix) }
+func (f *file) name() string { return fmt.Sprintf("%s%s-%d%s", f.prefix, f.host, f.seq, suffix) }
 
 // parseName parses a file name. ok is false if it is not a hint file.
 func parseName(name string) (f file, ok bool) {
-	stem, ok := strings.CutSuffix(name, suffix)
+	if strings.HasPrefix(name, asidePrefix) {
+		f.prefix = asidePrefix
+	}
+	stem, ok := strings.CutSuffix(name[len(f.prefix):], suffix)
 	i := strings.LastIndexByte(stem, '-')
 	if !ok || i < 0 || f.host.Parse(stem[:i]) != nil {
 		return f, false
@@ -130,7 +136,7 @@ func parseName(name string) (f file, ok bool) {
 }
 
 // This function returns the hint files in a folder, sorted by node and then oldest first.
-func list(fsys vfs.FS, dir string) ([]file, error) {
+func list(fsys vfs.FS, dir string, withAside bool) ([]file, error) {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -138,7 +144,7 @@ func list(fsys vfs.FS, dir string) ([]file, error) {
 	var out []file
 	for _, n := range names {
 		f, ok := parseName(n)
-		if !ok {
+		if !ok || f.prefix != "" && !withAside {
 			continue
 		}
 		info, err := fsys.Stat(path.Join(dir, n))

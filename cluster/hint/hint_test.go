@@ -230,14 +230,14 @@ func TestNewerFile(t *testing.T) {
 		return int64(len(b))
 	}
 	size := write(format.Newest + 1)
-	if _, err := list(fsys, "h"); err == nil || !strings.Contains(err.Error(), "newer Helenus") {
+	if _, err := list(fsys, "h", false); err == nil || !strings.Contains(err.Error(), "newer Helenus") {
 		t.Errorf("%v", err)
 	}
 	if hints, next, err := page(fsys, "h", &file{host: target, seq: 7, size: size}, 1<<10); len(hints) != 1 || next != size || err != nil {
 		t.Errorf("%d hints up to %d of %d: %v", len(hints), next, size, err)
 	}
 	write(format.V1)
-	if found, err := list(fsys, "h"); err != nil || len(found) != 1 || found[0].version != format.V1 {
+	if found, err := list(fsys, "h", false); err != nil || len(found) != 1 || found[0].version != format.V1 {
 		t.Errorf("%+v, %v", found, err)
 	}
 }

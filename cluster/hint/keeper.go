@@ -84,15 +84,18 @@ type Keeper struct {
 	hurried  bool // an early flush is due, or the last flush has failed
 	// This counts the hints that were dropped because the buffers were full. It is reset at each periodic flush.
 	dropped int
-	oldest  map[schema.UUID]time.Time // the time of each node's oldest hint
-	bytes   map[schema.UUID]int64     // the size of each node's hints, flushed or not
-	paused  atomic.Bool
-	enabled atomic.Bool
+	// lastCopy is set while a hint may be the only copy of a write.
+	lastCopy bool
+	oldest   map[schema.UUID]time.Time // the time of each node's oldest hint
+	bytes    map[schema.UUID]int64     // the size of each node's hints, flushed or not
+	paused   atomic.Bool
+	enabled  atomic.Bool
 	// window is the current value of max_hint_window, in nanoseconds.
 	window atomic.Int64
 
 	files   []*file
 	nextSeq uint64
+	marked  bool // the file lastCopyName exists
 	sending map[schema.UUID]bool
 	// The counter "sent" is the number of hints that were delivered. The counter "kept" is the number of hints that were stored.
 	sent, kept atomic.Int64
@@ -104,10 +107,12 @@ func New(env Env, o Options) (*Keeper, error) {
 		bytes: map[schema.UUID]int64{}, sending: map[schema.UUID]bool{}}
 	k.enabled.Store(!o.Disabled)
 	k.SetWindow(k.opts.Window)
-	found, err := list(o.FS, o.Dir)
+	found, err := list(o.FS, o.Dir, false)
 	if err != nil {
 		return nil, err
 	}
+	_, err = o.FS.Stat(path.Join(o.Dir, lastCopyName))
+	k.lastCopy, k.marked = err == nil, err == nil
 	for _, f := range found {
 		k.files = append(k.files, &f)
 		k.nextSeq = max(k.nextSeq, f.seq+1)
@@ -123,17 +128,12 @@ func New(env Env, o Options) (*Keeper, error) {
 func (k *Keeper) Newest() time.Time {
 	var newest int64
 	for _, stored := range k.files {
-		for f := *stored; max(f.read, int64(len(magic))) < f.size; {
-			hints, next, err := page(k.opts.FS, k.opts.Dir, &f, pageBytes)
-			for _, h := range hints {
-				made, _, _ := h.Created()
-				newest = max(newest, made)
-			}
-			// Skip the rest of the file. The delivery will report the error.
-			if f.read = next; err != nil {
-				break
-			}
-		}
+		// The delivery will report an error.
+		_ = readFile(k.opts.FS, k.opts.Dir, new(*stored), func(h Body) error {
+			made, _, _ := h.Created()
+			newest = max(newest, made)
+			return nil
+		})
 	}
 	return time.UnixMilli(newest)
 }
@@ -229,6 +229,7 @@ func (k *Keeper) Flush() (ok bool) {
 		k.mu.Unlock()
 		delete(buffers, id)
 	}
+	k.markLastCopy()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.hurried = !ok
