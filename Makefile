@@ -156,7 +156,7 @@ simulate-large: ## a simulated ring of 200 nodes through a rolling restart, a jo
 	SIMULATOR_NODES=200 $(GO) test -tags invariants ./cluster/metadata -run TestLargeRing -count=1 -timeout 0 -v
 
 simulate-repair: ## three nodes through 500 histories of restores, old timestamps, lost files and months of being off
-	TEST_SEEDS=500 $(GO) test -tags invariants ./cluster -run 'TestRepairedIsTrue|TestLossNeverGuesses|TestEvidenceSurvives' -count=1 -timeout 0
+	TEST_SEEDS=500 $(GO) test -tags invariants ./cluster -run 'TestRepairedIsTrue|TestRefillKeepsPromise' -count=1 -timeout 0
 
 year: ## a node and a ring through a year of daily work, after which nothing may have grown by more than 10%
 	$(GO) test ./cluster/internal/agetest -run TestYear -count=1 -timeout 0 -v

@@ -206,7 +206,7 @@ func TestJoinerWithSlowClock(t *testing.T) {
 		s.awaitUp()
 		// The rows have no other replica, so the node refuses them until the operator accepts them.
 		harness.Await(t, "the node asks for a scrub", func() bool { return strings.Contains(strings.Join(n.Refills.filler.Waits(), ""), "nodetool scrub k,") })
-		s.must(n.Tables.Rewrite(t.Context(), admin.Rewrite{Kind: "scrub"}, []*schema.Table{s.table}))
+		s.must(errorOf(n.Tables.Scrub(t.Context(), admin.ScrubArguments{}, []*schema.Table{s.table})))
 		s.awaitWhole(n)
 		s.expectRows(n, cql.All, fewKeys)
 	})

@@ -18,7 +18,7 @@ func (n *core) noteBareJoin() error {
 	}
 	for name := range n.Schema().Keyspaces.Keys() {
 		if !schema.IsSystem(name) {
-			return errors.Join(n.events.Note(tableevents.JoinedBare, n.events.Mark(), schema.UUID{}), n.engine.FlushEssential(n.life))
+			return errors.Join(n.events.Note(tableevents.JoinedBare, n.events.Mark(), schema.UUID{}), n.engine.Flush(n.life, eventsID))
 		}
 	}
 	return nil

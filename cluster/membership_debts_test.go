@@ -7,14 +7,17 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/internal/handover"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // upgraded shows the metadata as an older version has left them, until the node has made its first report.
@@ -162,6 +165,98 @@ func TestHintsOutliveTheirNode(t *testing.T) {
 			if valueAt(t, n, d.table, keyOf(k), cql.One) != 1 {
 				t.Fatalf("key %d is lost", k)
 			}
+		}
+	})
+}
+
+// TestExpiredHintsAreSetAside lets hints outlive the grace and a restart. They may be deleted only if replicas have their writes.
+func TestExpiredHintsAreSetAside(t *testing.T) {
+	t.Parallel()
+	for copies := 1; copies <= 2; copies++ {
+		harness.Bubble(t, func(t *testing.T) {
+			s := newSkewed(t, nil, copies, 0, 0)
+			n, other := s.nodes[0], s.nodes[1]
+			grace(t, n, s.table, 5)
+			disk := s.stop(other)
+			s.awaitDown(other)
+			for k := range fewKeys {
+				s.must(write(t.Context(), n, s.table, keyOf(k), []byte{7: 1}, cql.Any))
+			}
+			time.Sleep(15 * time.Second)
+			n = s.resume(n, s.stop(n))
+			s.resume(other, disk)
+			s.awaitUp()
+			harness.Await(t, "the hints are gone", func() bool { return len(n.Hints.pendingByHost()) == 0 })
+			var served, aside int64
+			for k := range fewKeys {
+				served += valueAt(t, n, s.table, keyOf(k), cql.All)
+			}
+			s.must(hint.ReadAll(n.opts.FS, "data/hints", func(hint.Body) error {
+				aside++
+				return nil
+			}))
+			if served+aside != fewKeys || (aside > 0) != (copies == 1) {
+				t.Errorf("with %d replicas, %d rows are served and %d set aside", copies, served, aside)
+			}
+		})
+	}
+}
+
+// TestForcedMoveHidesDoubtfulRows lets a node regain the ranges of its doubtful rows by a removal that copies nothing.
+func TestForcedMoveHidesDoubtfulRows(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		const keys = 100
+		s := newSkewed(t, nil, 2, 0, 0, 0)
+		n, dead := s.nodes[0], s.nodes[2]
+		s.put(0, keys, 1, n)
+		var want []int64
+		for k := range keys {
+			want = append(want, valueAt(t, n, s.table, keyOf(k), cql.All))
+		}
+		s.must(n.Refills.takeOver(), auditAsUpgraded(t.Context(), n))
+		s.kill(dead)
+		s.awaitDown(dead)
+		s.must(errorOf(n.Members.Assassinate(t.Context(), dead.self.Internode.String())))
+		for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(time.Second) {
+			for k, v := range want {
+				if got, _ := s.read(n, k, cql.One); got > v {
+					t.Fatalf("the deleted key %d is back", k)
+				}
+			}
+		}
+		for k, v := range want {
+			s.expect(k, k+1, v, s.nodes...)
+		}
+		if s.expectSnapshot(n, "refilled-"); len(n.metadata().Debts) > 0 || n.gaps.Any() {
+			t.Errorf("the debts %v or gaps are left", n.metadata().Debts)
+		}
+	})
+}
+
+// TestDamagedHolderDeliversNothing lets a node lose the last copy of a tombstone while it owes the deleted row.
+func TestDamagedHolderDeliversNothing(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		m := newMonths(t, 1)
+		holder, owner, k := m.nodes[2], m.nodes[1], 0
+		one, err := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": "1"})
+		m.must(err)
+		for p := ring.NewPlacement(holder.metadata().Topology, one, holder.self); !ring.Has(p.Replicas(token.Murmur3{}.Token(keyOf(k))), owner.self.ID); {
+			k++
+		}
+		tombstone := m.lastTombstone(k)
+		time.Sleep(5 * time.Second)
+		down := m.stop(owner)
+		m.awaitDown(owner)
+		m.must(replicate(t, holder, 1))
+		m.spoil(holder.opts.FS, tombstone+sstable.CompData)
+		holder.engine.Cache().Clear()
+		m.verify(holder)
+		owner = m.resume(owner, down)
+		time.Sleep(time.Minute)
+		if m.expect(k, k+1, 0, owner); len(owner.metadata().Held(holder.self.ID, "k", metadata.Doubtful)) == 0 {
+			t.Errorf("no debt is doubtful: %v", owner.metadata().Debts)
 		}
 	})
 }

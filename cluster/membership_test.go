@@ -133,7 +133,7 @@ func (g *growing) remove(n *Node) {
 }
 
 // errorOf drops the warning of a verb.
-func errorOf(_ string, err error) error { return err }
+func errorOf[T any](_ T, err error) error { return err }
 
 // moving is a load on a ring that changes.
 type moving struct {

@@ -202,7 +202,6 @@ func (n *Node) open(ctx context.Context, random *rand.Rand) error {
 // Close makes what was written durable and closes the node. No other call may be in flight or follow.
 func (n *Node) Close() error {
 	n.end()
-	n.Refills.missed.close()
 	n.Feeds.close()
 	if s := n.Repairs.schedule.Load(); s != nil {
 		s.loop.Close()
@@ -235,7 +234,6 @@ func (n *Node) Drain(ctx context.Context) error {
 	if err := n.Clients.StopClients(ctx); err != nil {
 		return err
 	}
-	n.Refills.missed.close()
 	n.Gossiper.Leave()
 	if p := n.peers; p != nil {
 		if err := p.gossip.Switch(false); err != nil {
@@ -255,6 +253,5 @@ func (n *Node) FlushAll(ctx context.Context) error {
 	if n.drained.Load() {
 		return nil
 	}
-	n.Refills.missed.close()
 	return n.engine.Drain(ctx)
 }

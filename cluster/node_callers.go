@@ -37,6 +37,7 @@ func (n *Node) AdminParts() admin.Parts {
 			*core
 		}{n, n.Gossiper, n.core}),
 		admin.Compactor(n.Tables),
+		admin.Scrubber(n.Tables),
 		admin.Feeder(n.Feeds),
 		admin.HintKeeper(n.Hints),
 		admin.Maintainer(struct {

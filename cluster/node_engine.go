@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/feed"
-	"github.com/helenusdb/helenus/cluster/internal/backdated"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/replica"
@@ -48,11 +47,13 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if err := n.install(engine, local, last); err != nil {
 		return err
 	}
-	// A full disk must not stop the start. The records then hold in memory, and the next start tries again.
-	if err := n.Refills.missed.takeOver(last != nil && !n.clock.Previous().Watched); err != nil {
-		n.opts.Log.Warn("Cannot record which writes of the last run may be only on this node", slog.Any("reason", err))
+	if (last != nil || stats.Tables > 0) && !n.clock.KeepsMarks() {
+		err = n.Refills.takeOver()
+	}
+	if err != nil { // a full disk must not stop the start: the marks then hold in memory, and the next start tries again
+		n.opts.Log.Warn("Cannot record what an earlier version may have purged", slog.Any("reason", err))
 	} else {
-		n.clock.MarkWatched()
+		n.clock.SetKeepsMarks()
 	}
 	return n.startWork(engine, &stats)
 }
@@ -87,14 +88,16 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
 		Exists: func(id schema.UUID) bool { return n.Schema().ByID.Has(id) },
 	}
-	n.Refills.backdated = &backdated.Log{Engine: engine, Table: snapshot.Table("system", backdated.TableName), Partitioner: n.opts.Partitioner, Now: n.clock.Trusted}
 	n.Repairs.pins.Save = n.events.SavePins
 	engine.SetHooks(n.engineHooks(engine))
 	if stats, err = n.replay(engine, last); err == nil {
 		err = n.disks.rememberStandIns()
 	}
 	if err == nil && (o.Restored || len(stats.Replaced)+len(stats.Overwritten) > 0) {
-		err = n.Repairs.distrust(engine.Tables()...)
+		err = n.Repairs.noteRestored(engine.Tables())
+	}
+	if err == nil && (o.Restored || len(stats.Overwritten) > 0) {
+		err = n.gaps.Spare()
 	}
 	if err != nil {
 		return nil, stats, errors.Join(err, engine.Close())
@@ -115,8 +118,7 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 
 func (n *Node) engineHooks(engine *storage.Engine) storage.Hooks {
 	hooks := n.Tables.engineHooks(engine)
-	hooks.Arriving = n.Refills.arriving
-	hooks.Restoring, hooks.FlushFirst = n.Refills.missed.uncoordinated, n.Refills.flushFirst
+	hooks.Purging = n.Refills.purging
 	hooks.Pin, hooks.Delayed = n.Repairs.pin, n.Repairs.delayed
 	return hooks
 }
@@ -130,7 +132,7 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.Truncator.sendViewUpdates, FailWrites: n.opts.FailWrites,
 		TruncatedOn: n.Truncator.emptiedOn, CountOn: n.countOn, PeerRoundsOutlastTruncate: n.clock.PeerLacksClockReports, Remade: n.Truncator.remade, Alive: n.alive,
 		Transactions: n.transactions.voterOptions(), HasTransactions: n.hasTransactions, Stuck: stuck.New(time.Now, n.opts.Log),
-		Lone: n.Refills.missed.lone, Hinted: n.Refills.missed.uncoordinated, Owes: n.Members.owes,
+		Owes: n.Members.owes,
 	}
 	if n.opts.Peers == nil {
 		options.Send = nil // a node without peers keeps all view rows, even if an imported keyspace has no replica yet
@@ -151,9 +153,9 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 		Self: n.self, Replica: local, Net: n.net, Clock: timers{}, Count: n.clock.Count, Trusted: n.clock.Trusted,
 		Token: token, Micros: n.clock.Timestamp, Random: rand.Int64N, NewID: n.uuids.Next,
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },
-		Timeouts:  n.opts.Timeouts, Misses: n.Refills.missed.reporter, Lone: n.Refills.missed.lone,
-		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
-		Held:  func(t *schema.Table) request.Held { return storage.HeldBy(engine, t.ID) }, PeerLacksPaxosRead: n.clock.PeerLacksClockReports,
+		Timeouts:  n.opts.Timeouts,
+		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
+		Held:      func(t *schema.Table) request.Held { return storage.HeldBy(engine, t.ID) }, PeerLacksPaxosRead: n.clock.PeerLacksClockReports,
 		Placement: n.placementOf, TruncatedAt: n.events.EmptiedAt, Purged: n.events.PurgedAnywhere, Lacks: n.gaps.Touches, Fence: n.Members.fence,
 	})
 	return local, nil
@@ -167,6 +169,7 @@ func (n *Node) install(engine *storage.Engine, local *replica.Replica, last *man
 	n.Feeds.start()
 	n.Members.debts = n.Members.newDebtKeeper()
 	n.Members.data, n.Refills.filler = n.Members.newMoverData(n.Refills.checkNoGaps), n.Refills.newFiller(n.Repairs.refilled)
+	n.Refills.closeRegained(n.metadata())
 	n.opened.Store(engine)
 	err = n.loadSystemTables()
 	n.following.Unlock()
@@ -215,7 +218,6 @@ func (n *Node) startWork(engine *storage.Engine, stats *storage.Stats) error {
 	if n.opts.Dir != "" {
 		n.disks.reserve.Fill()
 		n.background.Go(n.Tables.expireSnapshots)
-		n.background.Go(func() { n.Refills.sweepBackdated(n.Repairs.shared) })
 		n.background.Go(func() { n.clock.Keep(n.life, n.opts.FS, n.opts.Dir, n.opts.Log) })
 		n.background.Go(func() { n.disks.dropLostSSTables(n.life, engine) })
 	}

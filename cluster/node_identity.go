@@ -45,7 +45,8 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	}
 	if p := o.Peers; p != nil {
 		m.Seeds, m.Listen, m.JoinWithoutData, m.Replace, m.StayOutside = p.Seeds, p.Listen, p.JoinWithoutData, p.Replace, p.StayOutside
-		m.StableName, m.StayInDefaultRack, m.SeedsByName, m.Rejoins = p.StableName, p.StayInDefaultRack, p.SeedsByName, p.Rejoins
+		m.StableName, m.StayInDefaultRack, m.Rejoins = p.StableName, p.StayInDefaultRack, p.Rejoins
+		m.SeedsByName, m.NamedSeeds = p.SeedsByName, p.NamedSeeds
 		m.Up, m.Halt = n.net.Alive, func(err error) {
 			n.expelled.Store(true)
 			if !n.disks.dying.Swap(true) {

@@ -53,6 +53,7 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		}
 	}
 	n.Feeds.follow(next)
+	n.Refills.closeRegained(next)
 	if err := n.publish(next); err != nil {
 		n.opts.Log.Error("The cluster's metadata cannot be followed: " + err.Error())
 		return

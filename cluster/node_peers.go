@@ -93,8 +93,7 @@ func (n *Node) serve() {
 	})
 	n.coord.Serve(late, spawn)
 	late.Handle(messaging.RepairNote, n.Repairs.serveRepairNote)
-	late.Handle(messaging.Missed, n.Refills.missed.serve)
-	late.Handle(messaging.Confirm, n.Refills.missed.serveConfirm)
+	late.Handle(messaging.KeepsMarks, n.Refills.serveKeepsMarks)
 	n.Members.startMover()
 	if n.opts.PurgeByTime && n.opts.Dir != "" {
 		n.background.Go(n.Repairs.renewHeartbeat)

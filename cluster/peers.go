@@ -35,6 +35,8 @@ type PeerOptions struct {
 	SeedSource SeedSource
 	// SeedsByName says that the seeds were configured with a host name.
 	SeedsByName bool
+	// NamedSeeds, unless nil, returns the addresses to which those names lead now. It must not block.
+	NamedSeeds func() []netip.AddrPort
 	// Rejoins says that a cluster has just removed this node, which now starts with a new folder. It joins the cluster that calls it.
 	Rejoins bool
 	// JoinWithoutData stands for the setting auto_bootstrap: false.
@@ -119,7 +121,7 @@ type peers struct {
 // dataVerbs lists the message verbs that a node can answer only when its storage engine is open.
 var dataVerbs = [...]messaging.Verb{
 	messaging.Inspect,
-	messaging.ReadParts, messaging.PaxosRead, messaging.Missed, messaging.Confirm,
+	messaging.ReadParts, messaging.PaxosRead, messaging.KeepsMarks,
 	messaging.Write, messaging.Read, messaging.ReadRange, messaging.ReadRepair, messaging.PaxosPrepare, messaging.PaxosPropose, messaging.PaxosCommit,
 	messaging.CounterLead, messaging.Truncate, messaging.BatchStore, messaging.BatchRemove, messaging.Hint, messaging.Compare, messaging.RepairNote,
 	messaging.TruncateStep, messaging.SiftedHint, messaging.Relay, messaging.Relayed, messaging.Survey, messaging.Migration,

@@ -1,20 +1,25 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/backdated"
+	"github.com/helenusdb/helenus/cluster/checkup"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/compaction"
 )
 
@@ -28,16 +33,12 @@ type refillService struct {
 	*core
 	members  *membership
 	salvager *salvager
-	missed   *missedWrites
-	// These are set before the engine counts as open.
-	filler    *refill.Filler
-	backdated *backdated.Log
+	// filler is set before the engine counts as open.
+	filler *refill.Filler
 }
 
 func newRefillService(n *core, members *membership) *refillService {
-	return &refillService{
-		core: n, members: members, missed: newMissedWrites(n), salvager: &salvager{core: n, found: make(chan struct{}, 1)},
-	}
+	return &refillService{core: n, members: members, salvager: &salvager{core: n, found: make(chan struct{}, 1)}}
 }
 
 // newFiller creates the refill.Filler, which fetches the rows that this node has lost.
@@ -45,13 +46,15 @@ func (rf *refillService) newFiller(refilled func(*schema.Table) error) *refill.F
 	return refill.NewFiller(refill.Options{
 		Gaps: rf.gaps, Self: rf.self.ID, Engine: rf.engine, Coordinator: rf.coord, Alive: rf.alive, Rejoin: rf.rejoin, Log: rf.opts.Log,
 		Placement: rf.placementOf,
-		ByAge:     rf.events.PurgesByAge,
 		Lost:      func(x *ring.Node) bool { return rf.metadata().IsLost(x.ID) },
 		Others:    func() refill.Others { return &peerEvents{core: rf.core} },
-		Arrivals:  func(t *schema.Table) refill.Arrivals { return arrivalsIn(rf.events.Records(), t) },
-		Backdated: rf.backdated.Since,
-		Pruning:   rf.beforePruning, NeedsConsent: rf.needsConsent,
-		Refilled: func(t *schema.Table) error { return errors.Join(rf.noteLostRecords(t), refilled(t)) },
+		Testify:   rf.testify, Snapshot: rf.snapshot, NeedsConsent: rf.needsConsent,
+		Refilled: func(ctx context.Context, t *schema.Table, done token.Ranges) error {
+			return errors.Join(refilled(t), rf.members.debts.EndRegained(ctx, t.Keyspace, done))
+		},
+		Abandoned: func(ctx context.Context, t *schema.Table, ranges token.Ranges) error {
+			return rf.members.debts.Doubt(ctx, t.Keyspace, ranges)
+		},
 	})
 }
 
@@ -69,17 +72,32 @@ func (rf *refillService) awaitRefill(ctx context.Context) {
 	rf.filler.Await(ctx)
 }
 
-// beforePruning takes a snapshot of a table, just before the node removes rows that the other replicas have deleted and purged. The
-// snapshot is a safeguard, because the node might remove the wrong rows. It selects the rows by their timestamps, and clients can choose
-// any timestamp.
-func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) error {
-	if !rf.engine.HasFiles() {
-		return nil
-	}
-	tag := fmt.Sprintf("refilled-%d-%s", rf.engine.Snapshots().Stamp(time.Now()), t.Name)
-	rf.opts.Log.Warn("This node has rows that the other replicas have deleted and purged. It removes them, and keeps a snapshot",
+// snapshot implements refill.Options.Snapshot.
+func (rf *refillService) snapshot(ctx context.Context, t *schema.Table) error {
+	tag := fmt.Sprintf("%s%d-%s", refill.SnapshotPrefix, rf.engine.Snapshots().Stamp(time.Now()), t.Name)
+	rf.opts.Log.Warn("This node has old rows that the other replicas lack, and may have deleted and purged. It moves them into a snapshot",
 		slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
 	return rf.engine.Snapshots().Take(ctx, tag, rf.snapshotOptions(rf.opts.Snapshots.AutoTTL), t.ID)
+}
+
+// closeRegained must be called before the node serves requests by a metadata state. A node that becomes the replica of its doubtful rows
+// without a copy, as after nodetool assassinate, has missed their deletions. So it treats those ranges as if it had lost tombstones.
+func (rf *refillService) closeRegained(s *metadata.State) {
+	var gaps []refill.Gap
+	for keyspace := range s.Debts {
+		regained := rf.members.debts.Regained(s, keyspace)
+		for _, t := range tablesOf(s.Schema, keyspace) {
+			if ranges := regained.Without(rf.gaps.Of(t)); len(ranges) > 0 {
+				gaps = append(gaps, refill.Gap{Table: t.ID, Ranges: ranges, Discards: true})
+			}
+		}
+	}
+	if len(gaps) == 0 {
+		return
+	}
+	if err := rf.gaps.Lose(gaps...); err != nil {
+		rf.opts.Log.Error("This node serves old rows of ranges that it has regained, so deleted rows may return", slog.Any("reason", err))
+	}
 }
 
 // rejoin updates a node after it was started from an older copy of its folder. It repeats the truncations, drops and cleanups that have
@@ -146,11 +164,6 @@ var paxosID = schema.TableID("system", "paxos")
 
 // startRefills begins to replace damaged SSTables and to fetch lost rows.
 func (rf *refillService) startRefills() {
-	if rf.opts.Storage.DiskLost {
-		if err := rf.noteLostRecords(rf.backdated.Table); err != nil {
-			rf.opts.Log.Warn("Cannot record that the lost disk may have held records of backdated writes", slog.Any("reason", err))
-		}
-	}
 	rf.background.Go(func() { rf.filler.Run(rf.life) })
 	rf.background.Go(func() { rf.salvager.run(rf.life, rf.engine) })
 	if rf.opts.Peers == nil {
@@ -161,9 +174,6 @@ func (rf *refillService) startRefills() {
 		rf.opts.Log.Warn("Cannot record the node's first start", slog.Any("reason", err))
 	}
 	rf.background.Go(rf.keepPaxosSmall)
-	if rf.engine.HasFiles() {
-		rf.background.Go(rf.missed.flushReports)
-	}
 	// Fetch the other nodes' records of truncations, drops and repairs. A node that was down needs the repair times to replay its batch
 	// log, and a new node needs the truncations.
 	rf.background.Go(func() {
@@ -173,6 +183,29 @@ func (rf *refillService) startRefills() {
 			}
 		}
 	})
+}
+
+// tablesWithGaps returns the tables in which this node refuses some reads.
+func (rf *refillService) tablesWithGaps() []*schema.Table {
+	if !rf.gaps.Any() {
+		return nil
+	}
+	return sliceutil.Filter(rf.engine.Tables(), func(t *schema.Table) bool { return len(rf.gaps.Of(t)) > 0 })
+}
+
+// facts returns what nodetool checkup shows of the refills.
+func (rf *refillService) facts() checkup.Refills {
+	f := checkup.Refills{Waits: rf.filler.Waits()}
+	f.Tables = sliceutil.Map(rf.tablesWithGaps(), func(t *schema.Table) string { return t.Keyspace + "." + t.Name })
+	slices.Sort(f.Tables)
+	all, _ := rf.engine.Snapshots().List() // a folder that cannot be listed must not hide the other facts
+	for _, s := range all {
+		if strings.HasPrefix(s.Tag, refill.SnapshotPrefix) {
+			dir, _ := rf.disks.plain.Abs(s.Dir())
+			f.Snapshots = append(f.Snapshots, checkup.RefillSnapshot{Tag: s.Tag, Keyspace: s.Keyspace, Table: s.Table, Dir: cmp.Or(dir, s.Dir())})
+		}
+	}
+	return f
 }
 
 // checkNoGaps implements stream.Options.Whole.

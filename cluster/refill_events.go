@@ -5,7 +5,6 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -49,26 +48,16 @@ func (h *peerEvents) Learn(ctx context.Context, from *ring.Node, keyspace string
 	theirs, err := h.ask(ctx, from)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	unconfirmed := theirs.Unconfirmed()
-	for i := range unconfirmed { // their confirmation will not reach this node, so the next repair must end the doubt
-		unconfirmed[i].At = h.clock.Trusted().UnixMilli()
-	}
 	for _, t := range tablesOf(h.Schema(), keyspace) {
-		err = errors.Join(err, h.events.Inherit(theirs, t.ID, ranges), h.events.NoteMissed(t.ID, 0, append(theirs.Missed(t.ID), unconfirmed...)...))
+		err = errors.Join(err, h.events.Inherit(theirs, t.ID, ranges))
 	}
 	return err
 }
 
-// HasBackdated implements mover.Learner.
-func (h *peerEvents) HasBackdated(from *ring.Node, t *schema.Table, r token.Range) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.events.HasBackdatedOn(h.heard[from.ID], t, r)
-}
-
-// NoteUntraced implements mover.Learner.
-func (h *peerEvents) NoteUntraced(t *schema.Table) error {
-	return h.events.NoteAbout(tableevents.Untraced, t.ID)
+// LearnMarks implements mover.Learner.
+func (h *peerEvents) LearnMarks(ctx context.Context, from *ring.Node) error {
+	_, err := h.ask(ctx, from)
+	return err
 }
 
 // Inherit implements refill.Others.
@@ -77,27 +66,4 @@ func (h *peerEvents) Inherit(ctx context.Context, from *ring.Node, keyspace stri
 		return err
 	}
 	return h.replica.InheritAsIs(ctx, h.coord, from, keyspace, token.Ranges{r})
-}
-
-// Purged implements refill.Others.
-func (h *peerEvents) Purged(ctx context.Context, of *ring.Node, t *schema.Table) (refill.Purged, error) {
-	theirs, err := h.ask(ctx, of)
-	return h.events.PurgedOn(theirs, t), err
-}
-
-// Arrivals implements refill.Others.
-func (h *peerEvents) Arrivals(ctx context.Context, of *ring.Node, t *schema.Table) (refill.Arrivals, error) {
-	theirs, err := h.ask(ctx, of)
-	return arrivalsIn(theirs, t), err
-}
-
-func arrivalsIn(f tableevents.Records, t *schema.Table) refill.Arrivals {
-	a := refill.Arrivals{
-		Imported: f.Millis(tableevents.Imported, t.ID), Unkept: f.Millis(tableevents.ImportUnkept, t.ID),
-		Backdated: f.Millis(tableevents.Backdated, t.ID), Untraced: f.UntracedUntil(t.ID), Missed: append(f.Missed(t.ID), f.Unconfirmed()...),
-	}
-	if t.View != nil { // its rows have the timestamps of the base table's rows
-		a.Missed = append(a.Missed, f.Missed(t.View.Base)...)
-	}
-	return a
 }

@@ -92,7 +92,7 @@ func (s *salvager) losing(t *schema.Table, l storage.Loss) error {
 	// Normally, reads of a lost range keep failing even if no other replica has its rows (see Gap.Held). The loss of a disk is an
 	// exception. The operator has allowed the node to go on without a failed disk, and so wants it to keep serving.
 	held := !l.DiskLost && t.Keyspace != "system"
-	return s.gaps.Lose(refill.Gap{Table: t.ID, Ranges: token.Union(s.opts.Partitioner, l.Ranges...), Since: l.Since, Held: held})
+	return s.gaps.Lose(refill.Gap{Table: t.ID, Ranges: token.Union(s.opts.Partitioner, l.Ranges...), Since: l.Since, Held: held, Discards: true})
 }
 
 // This method returns the ranges of a table that no other node has. A node that an operator has declared dead does not count.

@@ -256,7 +256,7 @@ func TestDamageWithOneReplica(t *testing.T) {
 		if lost == 0 || lost > keys/4 || missing > 0 {
 			t.Errorf("%d reads fail, and %d miss their row", lost, missing)
 		}
-		d.must(b.Tables.Rewrite(t.Context(), admin.Rewrite{Kind: "scrub"}, []*schema.Table{d.table}))
+		d.must(errorOf(b.Tables.Scrub(t.Context(), admin.ScrubArguments{}, []*schema.Table{d.table})))
 		if failed, missing := count(); failed > 0 || missing > lost {
 			t.Errorf("after the scrub %d reads fail, and %d miss their row", failed, missing)
 		}

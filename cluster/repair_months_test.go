@@ -16,7 +16,6 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -80,7 +79,7 @@ func TestRepairedIsTrue(t *testing.T) {
 			}()
 			steps := []func(){
 				m.insert, m.insert, m.backdate, m.backdate, m.remove, m.remove, m.flush, m.purge, m.pass, m.pass, m.round, m.round, m.round,
-				m.backUp, m.restore, m.importOne, m.changeGrace, m.loseFile, m.switchOff, m.deliverLate, m.backdateAlone, m.writeAlone,
+				m.backUp, m.restore, m.importOne, m.changeGrace, m.loseFile, m.switchOff, m.deliverLate,
 			}
 			m.insert()
 			for range 30 {
@@ -161,39 +160,6 @@ func (m *months) backdate() {
 	for range 3 {
 		m.insertAt(m.random.IntN(monthKeys), m.timestamp()-m.random.Int64N((m.ahead+year).Microseconds()))
 	}
-}
-
-// backdateAlone gives one node old rows, and then takes one of its earlier files. The rows must survive until the next repair.
-func (m *months) backdateAlone() {
-	if m.table.Options.GCGraceSeconds == 0 {
-		m.setGrace(86400)
-	}
-	n := m.some(1)[0]
-	earlier := m.files(n)
-	for k := range monthKeys {
-		m.insertOn(k, m.timestamp()-m.random.Int64N((m.ahead+day).Microseconds()), n)
-	}
-	m.maybe(m.pass, m.flush)
-	m.loseOneOf(n, earlier)
-	m.round()
-}
-
-// writeAlone writes at ONE while two nodes are down, and then takes an earlier file of the third. Without a grace, no hint spreads the rows.
-func (m *months) writeAlone() {
-	m.setGrace(0)
-	nodes := m.some(3)
-	n, earlier := nodes[0], m.files(nodes[0])
-	m.without(nodes[1:], func() {
-		for k := range monthKeys / 2 {
-			m.must(n.Proxy.Write(m.t.Context(), m.value(k, m.timestamp()), cql.WriteSimple, cql.One))
-		}
-	})
-	m.maybe(m.pass, m.flush)
-	m.loseOneOf(n, earlier)
-	<-time.After(2 * time.Second) // a jump runs no timers, and a repair ends only the reports that have arrived before it
-	m.jump(time.Hour)
-	m.round()
-	m.maybe(m.changeGrace)
 }
 
 // deletion makes a deletion now, and returns a function that delivers it to a quorum.
@@ -406,10 +372,7 @@ func (m *months) restore() {
 // loseFile deletes a data file of a running node. No repair may succeed until the node has replaced that SSTable.
 func (m *months) loseFile() {
 	n := m.some(1)[0]
-	m.loseOneOf(n, m.files(n))
-}
-
-func (m *months) loseOneOf(n *Node, files []string) {
+	files := m.files(n)
 	if len(files) == 0 {
 		return
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -51,7 +52,19 @@ func (rs *repairService) distrust(tables ...*schema.Table) error {
 	return nil
 }
 
-// refilled implements refill.Options.Refilled.
+// noteRestored distrusts some tables whose files an operator may have replaced. Until their next repair, no other replica may take a row for
+// deleted because this node lacks it.
+func (rs *repairService) noteRestored(tables []*schema.Table) error {
+	err := rs.distrust(tables...)
+	for _, t := range tables {
+		if rs.pins.Limit(t.ID) == autorepair.Everything {
+			err = errors.Join(err, rs.events.NoteRestored(t.ID))
+		}
+	}
+	return err
+}
+
+// refilled is called before a table serves ranges again in which it had lost rows.
 func (rs *repairService) refilled(t *schema.Table) error {
 	if t.ID == eventsID { // the pins of all tables were stored there
 		return rs.distrust(rs.engine.Tables()...)
@@ -82,9 +95,6 @@ func (rs *repairService) openRepair(note *repairNote) (allData bool) {
 	// This check only starts the recovery early. The same check at the end of the repair decides whether the repair counts.
 	_ = rs.engine.CheckFiles(note.Tables...)
 	for _, id := range note.Tables {
-		if rs.Schema().ByID.Has(id) {
-			_ = rs.events.NoteAbout(tableevents.RepairOpened, id) // the record holds in memory even if it cannot be saved
-		}
 		allData = rs.pins.Begin(id, note.ID) || rs.mayHavePurgedEarly(id) || allData
 	}
 	return allData

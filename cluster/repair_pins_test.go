@@ -1,10 +1,7 @@
 package cluster
 
 import (
-	"fmt"
-	"path"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -13,7 +10,6 @@ import (
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
-	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/transfer"
 )
@@ -155,51 +151,4 @@ func TestLossKeepsMissedUpdate(t *testing.T) {
 		m.awaitWhole(n)
 		m.expect(0, 1, 9, n)
 	})
-}
-
-// TestLossAfterImport loses the last copy of a tombstone after two imports, of which a start makes the second. The imported rows, with the
-// keys 0 and 1, must stay. The deleted row must not return. If the first import's snapshot is lost too, the operator repeats that import.
-func TestLossAfterImport(t *testing.T) {
-	t.Parallel()
-	for _, cleared := range []bool{false, true} {
-		harness.Bubble(t, func(t *testing.T) {
-			m := newMonths(t, 1)
-			n := m.nodes[2]
-			for k := range 2 {
-				m.put(k, k+1, 1, n)
-				m.copyFiles(n, fmt.Sprint("backup", k))
-				m.must(n.Truncator.Truncate(t.Context(), m.table))
-			}
-			tombstone := m.lastTombstone(2)
-
-			m.load(monthBackup{dir: "backup0"}, n)
-			m.must(n.Tables.ClearSnapshots(func(*admin.Snapshot) bool { return true }))
-			m.jump(11 * day)
-			<-time.After(expireEvery + time.Second)
-			m.must(n.engine.Snapshots().Clear(func(*snapshot.Snapshot) bool { return cleared }))
-			disk := m.stop(n)
-			names, err := disk.List("backup1")
-			for _, name := range names {
-				m.must(disk.Link(path.Join("backup1", name), path.Join(path.Dir(tombstone), "nb-99-big"+name[strings.LastIndexByte(name, '-'):])))
-			}
-			m.must(err, disk.Remove(tombstone+sstable.CompData))
-			n = m.resume(n, disk)
-			if m.awaitUp(); cleared {
-				m.awaitDoubt(n, 2)
-				m.load(monthBackup{dir: "backup0"}, n)
-				m.scrub(n)
-			}
-			m.awaitWhole(n)
-			m.jump(day)
-			m.repair(admin.RepairOptions{}, "successfully")
-			if m.expect(0, 2, 1, m.nodes...); m.values(n)[2] == 1 {
-				t.Error("the deleted row is back")
-			}
-			<-time.After(expireEvery + time.Second)
-			left, err := n.engine.Snapshots().List()
-			if err != nil || slices.ContainsFunc(left, func(s snapshot.Snapshot) bool { return strings.HasPrefix(s.Tag, "unrepaired") }) {
-				t.Errorf("after the repair, the node has the snapshots %v: %v", left, err)
-			}
-		})
-	}
 }

@@ -56,7 +56,7 @@ func (in *Inspector) ownFacts(ctx context.Context) (*checkup.Facts, error) {
 	}
 	f.Encryption = rep.tableOps.encryption.Summary()
 	f.Fault, f.SickPeers = rep.health.ownFault(), rep.health.sickPeers()
-	f.Namesakes = rep.namesakes()
+	f.Namesakes, f.Refills = rep.namesakes(), rep.refills.facts()
 	f.Stuck = rep.replica.Stuck().Writes()
 	shortage := rep.engine.Stats().SSTableMemory.Shortage
 	f.MemoryLacking, f.MemoryRaise = shortage.Bytes, shortage.Raise

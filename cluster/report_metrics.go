@@ -92,6 +92,7 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	m.Own("disk_stalled", "1 while this node's disk takes far too long for reads, writes or syncs.", metrics.One(rep.health.Suspect(rep.self)))
 	m.Own("sick_peers", "Other nodes that are up, but that requests avoid.", int64(len(rep.health.sickPeers())))
 	m.Own("writes_refused", "1 while a full disk or failing flushes stop writes.", metrics.One(engine.WritesRefused != nil))
+	m.Own("lost_rows_tables", "Tables in which this node has lost rows, and refuses reads of them.", int64(len(rep.refills.tablesWithGaps())))
 	m.Own("compaction_slowed_tables", "Tables whose writes are slowed because their compaction is behind.", int64(engine.TablesSlowed))
 	m.Own("compaction_write_delay_milliseconds_total", "Time that writes have waited because compaction was behind.", engine.WritesDelayed.Milliseconds())
 	m.Own("clock_error_seconds", "How far the clock is ahead of the time that the node trusts.", int64(rep.clock.Error()/time.Second))

@@ -447,7 +447,7 @@ func TestOldCopyOfOnlyReplica(t *testing.T) {
 			old = d.stop(b)
 		}
 		b = d.resume(b, old)
-		d.must(b.Tables.Rewrite(t.Context(), admin.Rewrite{Kind: "scrub"}, append(tablesOf(b.Schema(), "system_auth"), d.table)))
+		d.must(errorOf(b.Tables.Scrub(t.Context(), admin.ScrubArguments{}, append(tablesOf(b.Schema(), "system_auth"), d.table))))
 		d.awaitWhole(b)
 		harness.Await(t, "all reads work", func() bool { return refused() == 0 })
 	})

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"math"
 	"path/filepath"
 	"strconv"
@@ -117,22 +116,6 @@ func (ops *tableOps) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sch
 	if err != nil {
 		return err
 	}
-	if r.Kind == "scrub" && !r.NoSnapshot {
-		tag := fmt.Sprintf("pre-scrub-%d", ops.engine.Snapshots().Stamp(time.Now()))
-		if err := ops.Snapshot(ctx, tag, false, 0, tables); err != nil {
-			return err
-		}
-	}
-	if r.Kind == "scrub" {
-		// A scrub can take hours. So first give up the rows that are already known to be lost and that no other node has. Reads of their
-		// token ranges then work again at once.
-		for _, t := range tables {
-			ops.refills.filler.Settle(t.ID, r.KeepDoubtful)
-			if err := ops.refills.salvager.giveUp(t); err != nil {
-				return err
-			}
-		}
-	}
 	for _, t := range tables {
 		switch r.Kind {
 		case "upgradesstables":
@@ -147,20 +130,6 @@ func (ops *tableOps) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sch
 				by = compaction.ProvideCell
 			}
 			err = m.GarbageCollect(ctx, t.ID, by, r.Jobs)
-		case "scrub":
-			var lost []compaction.Damage
-			lost, err = m.Scrub(ctx, t.ID, r.Jobs)
-			for _, d := range lost {
-				ops.opts.Log.Warn("A scrub has left out damaged partitions", slog.String("keyspace", t.Keyspace), slog.String("table", t.Name),
-					slog.Any("id", d.ID), slog.Any("lost", d.Lost))
-			}
-			if err == nil {
-				err = ops.refills.salvager.giveUp(t)
-			}
-			// Only a node without peers rebuilds its views. In a ring the lost rows are fetched from other replicas.
-			if err == nil && len(lost) > 0 && !ops.HasPeers() {
-				err = ops.views.renewViews(t)
-			}
 		default:
 			return admin.Unsupported("%s", r.Kind)
 		}

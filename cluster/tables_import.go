@@ -12,13 +12,10 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/foreign"
-	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"
-	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/transfer"
 )
@@ -26,11 +23,7 @@ import (
 // RestoreLog replays archived commit log segments (see storage.Engine.Restore). The node must not serve clients before RestoreLog has
 // returned.
 func (ops *tableOps) RestoreLog(ctx context.Context, until int64, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
-	stats, err := ops.engine.Restore(ctx, until, segments)
-	if stats.Mutations > 0 {
-		err = errors.Join(err, ops.refills.missed.restored(until))
-	}
-	return stats, err
+	return ops.engine.Restore(ctx, until, segments)
 }
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.
@@ -116,35 +109,6 @@ func (ops *tableOps) refreshAtStart(t *schema.Table) {
 	if err != nil {
 		log.Error("Cannot load the SSTables that were copied into a table's folder: remove the cause and run nodetool refresh", slog.Any("reason", err))
 	}
-}
-
-// noteImport records an import before its SSTables become live. If the table may hold tombstones that other replicas have purged, it also
-// keeps the SSTables in a snapshot (see refill.Import).
-func (ops *tableOps) noteImport(e *storage.Engine, t *schema.Table, b transfer.Brought) (err error) {
-	i, purges := refill.Import{}, false
-	if !b.IntoEmpty && ops.HasPeers() {
-		i.Previous, purges, err = ops.events.BeforeImport(ops.life, t)
-	}
-	if i.At = ops.events.Mark(); purges {
-		err = e.Snapshots().TakeUnopened(i.Tag(), ops.snapshotOptions(0), b.Dir, b.SSTables)
-	} else if err == nil {
-		err = ops.events.Note(tableevents.ImportUnkept, i.At, t.ID)
-	}
-	return errors.Join(err, ops.events.Note(tableevents.Imported, i.At, t.ID))
-}
-
-// isSettledImport reports whether a snapshot is that of an import whose rows are on all replicas by now, or are gone.
-func (ops *tableOps) isSettledImport(s *snapshot.Snapshot) bool {
-	i, ok := refill.ImportOf(s.Tag)
-	t := ops.Schema().ByID.At(s.ID)
-	if !ok || t == nil {
-		return ok
-	}
-	shared := ops.imports.repairs.shared(t)
-	if t.Options.GCGraceSeconds > 0 && ops.events.SpreadBefore(t, shared) > i.At*1000 { // tombstone_gc: timeout waits for no repair
-		return true
-	}
-	return len(shared) == 0 || max(ops.events.EmptiedAt(t.ID), ops.events.RepairedAt(t.ID, shared).UnixMilli()) > i.At
 }
 
 func (ops *tableOps) afterImport(ctx context.Context, t *schema.Table) (warning string, err error) {

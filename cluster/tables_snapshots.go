@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/internal/refill"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
@@ -22,7 +22,6 @@ import (
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
-	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -37,18 +36,21 @@ type SnapshotOptions struct {
 // engineHooks returns the callbacks that the engine runs when it adds or removes SSTables.
 func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 	o := ops.opts.Snapshots
-	h := storage.Hooks{Bringing: func(t *schema.Table, b transfer.Brought) { // mark the views as unbuilt first, so that they are rebuilt even after a crash
+	h := storage.Hooks{Bringing: func(t *schema.Table) { // mark the views as unbuilt first, so that they are rebuilt even after a crash
 		for _, v := range t.Views {
 			ops.views.voidView(e, v.ID)
 		}
-		if err := ops.noteImport(e, t, b); err != nil {
+		if err := errors.Join(ops.gaps.Spare(t.ID), ops.events.Note(tableevents.Imported, ops.events.Mark(), t.ID)); err != nil {
 			ops.opts.Log.Warn("Cannot record an import", slog.Any("reason", err))
 		}
 	}}
 	h.Losing, h.Replicated = ops.refills.salvager.losing, ops.refills.salvager.replicated
 	h.Mounted, h.HasPeers = ops.disks.mounted, ops.HasPeers
 	h.Admit = func(t *schema.Table) error {
-		return cmp.Or(refuseImport(ops.metadata(), t.Keyspace), ops.members.refuseWhileMoving(t))
+		if err := cmp.Or(refuseImport(ops.metadata(), t.Keyspace), ops.members.refuseWhileMoving(t)); err != nil {
+			return err
+		}
+		return ops.gaps.Spare(t.ID)
 	}
 	h.Flushed = func(t *schema.Table, f *table.File) {
 		if b := t.Options.IncrementalBackups; b != nil && !*b || ops.settings.Get(tuning.IncrementalBackups) == 0 {
@@ -123,9 +125,6 @@ func (ops *tableOps) ListSnapshots() ([]admin.Snapshot, error) {
 // adminSnapshot converts a snapshot to its admin form.
 func (ops *tableOps) adminSnapshot(s *snapshot.Snapshot) admin.Snapshot {
 	out := admin.Snapshot{Tag: s.Tag, Keyspace: s.Keyspace, Table: s.Table, True: s.Freed, Tables: s.TablesFreed, Size: s.Size, Held: s.Held}
-	if _, ok := refill.ImportOf(s.Tag); ok {
-		out.AwaitsRepair = !ops.isSettledImport(s)
-	}
 	if !s.Created.IsZero() {
 		out.Created = s.Created.UnixMilli()
 	}
@@ -141,10 +140,6 @@ func (ops *tableOps) ClearSnapshots(f func(*admin.Snapshot) bool) error {
 	return ops.engine.Snapshots().Clear(func(s *snapshot.Snapshot) bool {
 		shown := ops.adminSnapshot(s)
 		picked := f(&shown)
-		if picked && shown.AwaitsRepair {
-			ops.opts.Log.Info("The snapshot of an import is not cleared before the table's next repair", slog.String("snapshot", s.Tag))
-			return false
-		}
 		if picked && s.Held && !held[s.Tag] {
 			held[s.Tag] = true
 			ops.opts.Log.Info("A snapshot is not cleared, because a backup is copying it", slog.String("snapshot", s.Tag))
@@ -159,7 +154,7 @@ const expireEvery = time.Minute
 // expireSnapshots removes expired snapshots until the node ends.
 func (ops *tableOps) expireSnapshots() {
 	expired := func(s *snapshot.Snapshot) bool {
-		return !s.Expires.IsZero() && ops.clock.Earliest().After(s.Expires) || ops.isSettledImport(s)
+		return !s.Expires.IsZero() && ops.clock.Earliest().After(s.Expires)
 	}
 	for pulse.Sleep(ops.life, expireEvery) == nil {
 		if err := ops.engine.Snapshots().Clear(expired); err != nil {

@@ -42,6 +42,11 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "The node refuses writes, because its disk is full or its flushes fail."}
+      - alert: HelenusLostRows
+        expr: helenus_lost_rows_tables > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "The node has lost rows, and refuses reads of them until it has fetched them."}
       - alert: HelenusWritesSlowed
         expr: helenus_compaction_slowed_tables > 0
         for: 15m

@@ -38,9 +38,6 @@ const keepRecord = 1 << 20
 //
 // Deviation: tables of keyspaces with durable_writes = false are logged too.
 func (e *Engine) Apply(ms []request.Mutation) (Commit, error) {
-	if err := e.hooks.Load().arriving(ms); err != nil {
-		return Commit{}, err
-	}
 	return e.write(ms, newWrite)
 }
 
@@ -250,18 +247,10 @@ func (o *Options) tooLarge(ms []request.Mutation, size int) error {
 // applyMakingRoom applies a decided write of any age.
 func (e *Engine) applyMakingRoom(ctx context.Context, ms []request.Mutation) error {
 	always := func(*schema.Table, int64) bool { return true }
-	return e.makingRoom(ctx, func() error {
-		_, err := e.writePinned(ms, always)
-		return err
-	})
-}
-
-// makingRoom runs a write. If the write is refused as overloaded, it flushes all tables and tries once more.
-func (e *Engine) makingRoom(ctx context.Context, write func() error) error {
-	err := write()
+	_, err := e.writePinned(ms, always)
 	if full, ok := errors.AsType[*cql.Error](err); ok && full.Code == cql.CodeOverloaded {
 		if err = e.Flush(ctx); err == nil {
-			err = write()
+			_, err = e.writePinned(ms, always)
 		}
 	}
 	return err
@@ -279,16 +268,7 @@ func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[st
 		}
 		return nil
 	}
-	apply := func(ctx context.Context, ms []request.Mutation) error {
-		if h := e.hooks.Load().Restoring; h != nil {
-			h(ms)
-		}
-		if err := e.makingRoom(ctx, func() error { return e.hooks.Load().arriving(ms) }); err != nil {
-			return err
-		}
-		return e.applyMakingRoom(ctx, ms)
-	}
-	to := archive.Target{FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Apply: apply, Flush: e.Flush}
+	to := archive.Target{FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Apply: e.applyMakingRoom, Flush: e.Flush}
 	to.Admit, to.LateExpiry = e.hooks.Load().admit, e.root.KeepsLateExpiry()
 	to.AcceptGaps = e.opts.RestoreDespiteGaps
 	if e.archiver != nil { // the restore would take a segment that is still being copied into the same archive for a damaged one

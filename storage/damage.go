@@ -43,6 +43,18 @@ func (e *Engine) losing(st *table.Store, l Loss) error {
 	return nil
 }
 
+// Discard removes live data from a table without a tombstone (see compaction.Manager.Discard). It includes the writes that were applied
+// before the call.
+func (e *Engine) Discard(ctx context.Context, id schema.UUID, what compaction.Discarded, snapshot func() error) error {
+	announced, err := e.notices.Announce(id, notice.Lost)
+	defer announced()
+	if err = errors.Join(err, e.Flush(ctx, id)); err != nil {
+		return err
+	}
+	defer e.arrivals.Forget(id)
+	return e.compactions.Discard(ctx, id, what, snapshot)
+}
+
 // Damaged returns the tables that have an SSTable which is known to be damaged. A damaged SSTable of one of the table's indexes counts
 // too.
 func (e *Engine) Damaged() (out []*schema.Table) {

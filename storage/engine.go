@@ -160,7 +160,7 @@ func (e *Engine) assemble() {
 	e.tables = table.NewSet(table.Options{
 		Root: e.root, TTLs: &e.ttls, Partitioner: o.Partitioner, Cache: e.cache, Waits: e.waits, Rows: e.rows, Guardrails: o.Guardrails,
 		Budget: e.budget, Handles: o.Handles,
-		FlushWriters: o.FlushWriters, ColumnIndexSize: e.columnIndex.Load, Sequence: e.sequence, SyncLog: e.syncLog, FlushFirst: e.flushFirst,
+		FlushWriters: o.FlushWriters, ColumnIndexSize: e.columnIndex.Load, Sequence: e.sequence, SyncLog: e.syncLog,
 		Read: func(ctx context.Context, r *request.Read, st *table.Store) row.Iterator {
 			return e.reader.ReadStore(ctx, r, st)
 		},

@@ -2,14 +2,12 @@ package storage
 
 import (
 	"context"
-	"path"
 	"slices"
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
-	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
@@ -66,30 +64,7 @@ func hasUnlogged(st *table.Store) bool {
 // flushUnlogged flushes the table Options.Essential if it has writes for which the commit log had no room.
 func (e *Engine) flushUnlogged() error {
 	if st := e.tables.Get(e.opts.Essential); st != nil && hasUnlogged(st) {
-		return e.FlushEssential(context.Background())
-	}
-	return nil
-}
-
-// FlushEssential flushes the table Options.Essential, so that its records outlive a loss of the commit log as the rows of SSTables do.
-func (e *Engine) FlushEssential(ctx context.Context) error {
-	if e.tables.Get(e.opts.Essential) == nil {
-		return nil
-	}
-	return e.Flush(ctx, e.opts.Essential)
-}
-
-// noteLostEssential tells Hooks.Losing if a lost data directory had SSTables of the table Options.Essential. Call it before the start gives
-// those SSTables up.
-func (e *Engine) noteLostEssential() error {
-	st := e.tables.Get(e.opts.Essential)
-	if st == nil || !e.opts.DiskLost || e.opts.Restored {
-		return nil
-	}
-	for d := range e.manifest.Entry(st.ID).Live {
-		if _, err := e.opts.FS.Stat(path.Join(st.Dir, d.File(sstable.CompData))); err != nil {
-			return e.losing(st, Loss{Ranges: wholeRing, DiskLost: true})
-		}
+		return e.Flush(context.Background(), st.ID)
 	}
 	return nil
 }

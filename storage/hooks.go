@@ -8,9 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
-	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/table"
-	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -19,9 +17,6 @@ import (
 type Hooks struct {
 	// Flushed is called when a memtable has become a live SSTable. The file is valid during the call.
 	Flushed func(table *schema.Table, f *table.File)
-	// FlushFirst returns the tables in which the caller describes a table's writes before it applies them. The engine flushes those tables
-	// first, so that a loss of the commit log leaves no row without its description. See table.Options.FlushFirst.
-	FlushFirst func(table *schema.Table) []schema.UUID
 	// Discard is called before a truncation or drop discards a table's data. The files exist until the call returns. If FlushBeforeDiscard
 	// returned true, the memtables have been flushed first. If Discard returns an error, a truncation fails, and a drop goes ahead but
 	// keeps the files.
@@ -30,15 +25,15 @@ type Hooks struct {
 	SaveDropped folder.Saver
 	// Bringing is called before SSTables from an import or a restore are added to a table. The engine syncs the commit log after the hook
 	// returns, so the hook's own writes are durable before the SSTables are added.
-	Bringing func(*schema.Table, transfer.Brought)
+	Bringing func(*schema.Table)
 	// Pin is called before tombstones arrive that may be older than the table's last repair, and the returned function is called once they
 	// are readable. The tombstones from the time "from" on, in Unix seconds, must then stay until a later repair. The time 0 also says that
 	// an incremental repair would overlook the new data. The hook may write, and its writes become durable no later than the tombstones.
 	Pin func(table *schema.Table, from int64) (arrived func(), err error)
-	// Arriving is called before a new write or a restored write is applied. The hook may write too. If it fails, so does the write.
-	Arriving func([]request.Mutation) error
-	// Restoring is called before a restored write is applied. The hook may write too.
-	Restoring func([]request.Mutation)
+	// Purging is called before a compaction publishes a result that lacks purged tombstones or expired cells, with the highest of their
+	// write timestamps. It is also called before SSTables arrive whose tombstones are so old that their other copies may be purged. The
+	// hook may write. If it fails, nothing is purged.
+	Purging func(table *schema.Table, timestamp int64) error
 	// Delayed reports whether a decided write, such as a hint, needs a call of Pin with the given time.
 	Delayed func(table *schema.Table, from int64) bool
 	// Admit returns an error if a table must not import data at the node's start. That data is what an operator has put in place
@@ -65,14 +60,6 @@ func (h *Hooks) admit(t *schema.Table) error {
 	return h.Admit(t)
 }
 
-// arriving calls the Arriving hook.
-func (h *Hooks) arriving(ms []request.Mutation) error {
-	if h.Arriving == nil {
-		return nil
-	}
-	return h.Arriving(ms)
-}
-
 // SetHooks replaces the hooks.
 func (e *Engine) SetHooks(h Hooks) { e.hooks.Store(&h) }
 
@@ -83,10 +70,10 @@ func (e *Engine) flushedHook(f *table.File) {
 	}
 }
 
-// flushFirst calls the FlushFirst hook.
-func (e *Engine) flushFirst(t *schema.Table) []schema.UUID {
-	if h := e.hooks.Load().FlushFirst; h != nil {
-		return h(t)
+// purging calls the Purging hook, except for the hidden table of an index.
+func (e *Engine) purging(t *schema.Table, timestamp int64) error {
+	if h := e.hooks.Load().Purging; h != nil && e.tables.Get(t.ID) != nil {
+		return h(t, timestamp)
 	}
 	return nil
 }
@@ -137,10 +124,10 @@ func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error)
 }
 
 // This method calls the Bringing hook, and then makes the hook's writes as durable as the SSTables that follow.
-func (e *Engine) bringing(t *schema.Table, b transfer.Brought) error {
+func (e *Engine) bringing(t *schema.Table) error {
 	if h := e.hooks.Load().Bringing; h != nil {
-		h(t, b)
-		return errors.Join(e.syncLog(), e.FlushEssential(context.Background()))
+		h(t)
+		return e.syncLog()
 	}
 	return nil
 }

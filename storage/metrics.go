@@ -45,16 +45,10 @@ func (e *Engine) Stats() EngineStats {
 		held := c.Stats()
 		s.RowCache = RowCacheStats{held.Budget, held.PageBytes, held.Pages, c.Requests.Load(), c.Hits.Load()}
 	}
-	s.WritesRefused = e.WritesRefused()
-	return s
-}
-
-// WritesRefused returns the error that writes get for lack of disk space or memory, or nil.
-func (e *Engine) WritesRefused() error {
 	if p := e.throttle.pressure.Load(); p != nil {
-		return p.refuse
+		s.WritesRefused = p.refuse
 	}
-	return nil
+	return s
 }
 
 // TableStats returns the figures of a table.

@@ -8,13 +8,19 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// adopting implements table.Events.Adopting. It calls Hooks.Pin for the tombstones in imported or streamed SSTables.
+// adopting implements table.Events.Adopting. It calls Hooks.Purging and Hooks.Pin for the tombstones in imported or streamed SSTables.
 func (e *Engine) adopting(st *table.Store, added []*compaction.Table) (arrived func(), err error) {
-	from := row.NoLocal
+	from, purged := row.NoLocal, row.NoTimestamp
 	for _, t := range added {
+		if t.Stats().PurgeableAfter() < e.opts.latest().Unix()-int64(st.Schema().Options.GCGraceSeconds) {
+			purged = max(purged, t.MaxTimestamp)
+		}
 		if from = min(from, t.Stats().PurgeableAfter()); t.Repaired() {
 			from = 0
 		}
+	}
+	if purged != row.NoTimestamp {
+		e.bg.Report(e.purging(st.Schema(), purged), "record of old tombstones")
 	}
 	pin := e.hooks.Load().Pin
 	if pin == nil || from == row.NoLocal {

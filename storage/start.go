@@ -128,9 +128,6 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 	if err := e.voidReplacedIndexes(); err != nil {
 		return err
 	}
-	if err := e.noteLostEssential(); err != nil {
-		return err
-	}
 	known, opening := map[schema.UUID]bool{}, e.tables.NewOpening()
 	for st := range e.tables.All().Values() {
 		for _, s := range append(st.Current().IndexStores(), st) {

@@ -24,6 +24,7 @@ type fakeNode struct {
 	Maintainer
 	Snapshotter
 	Compactor
+	Scrubber
 	Reporter
 	schema *schema.Snapshot
 	asked  []string

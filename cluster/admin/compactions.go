@@ -11,7 +11,7 @@ type Compactor interface {
 	Schemer
 	IndexTables(t *schema.Table) []*schema.Table
 	Compact(ctx context.Context, c Compact, tables []*schema.Table) error
-	// Rewrite rewrites the SSTables of the tables, for scrub, upgradesstables or garbagecollect.
+	// Rewrite rewrites the SSTables of the tables, for upgradesstables or garbagecollect.
 	Rewrite(ctx context.Context, r Rewrite, tables []*schema.Table) error
 	CompactionStats() (CompactionStats, error)
 	CompactionHistory() ([]Compaction, error)
@@ -38,7 +38,6 @@ type Compactor interface {
 // These are the admin operations (verbs) that call the methods of the interface Compactor.
 var (
 	CompactVerb                 = command("compact", detached|undrained, compact)
-	ScrubVerb                   = command("scrub", detached|undrained, rewrite("scrub"))
 	UpgradeSSTablesVerb         = command("upgradesstables", detached|undrained, rewrite("upgradesstables"))
 	GarbageCollectVerb          = command("garbagecollect", detached|undrained, rewrite("garbagecollect"))
 	CompactionStatsVerb         = query("compactionstats", harmless, compactionStats)
@@ -139,7 +138,7 @@ type CleanupArguments struct {
 	Names
 	Jobs        int  `json:"jobs,omitempty" flag:"-j --jobs" help:"Number of sstables to work on simultanously, 0 to use all available compaction threads"`
 	GiveUpOwed  bool `json:"give_up_owed,omitempty" flag:"--give-up-owed" help:"Also remove the rows that this node still owes to their owners. They may be the last copy"`
-	DeliverOwed bool `json:"deliver_owed,omitempty" flag:"--deliver-owed" help:"Also deliver the owed rows that an earlier version has left. Deleted rows may come back"`
+	DeliverOwed bool `json:"deliver_owed,omitempty" flag:"--deliver-owed" help:"Also deliver the owed rows that may have been deleted. Deleted rows may come back"`
 }
 
 func cleanup(ctx context.Context, n Compactor, a CleanupArguments) (warning string, err error) {
@@ -204,14 +203,14 @@ func compact(ctx context.Context, n Compactor, a CompactArguments) error {
 
 // Rewrite says how to rewrite SSTables.
 type Rewrite struct {
-	// Kind is scrub, upgradesstables or garbagecollect.
+	// Kind is upgradesstables, recompress_sstables or garbagecollect.
 	Kind string `json:"kind"`
 	Jobs int    `json:"jobs,omitempty"`
 	// NoValidate, NoSnapshot and SkipCorrupted apply to scrub.
 	NoValidate    bool `json:"no_validate,omitempty"`
 	NoSnapshot    bool `json:"no_snapshot,omitempty"`
 	SkipCorrupted bool `json:"skip_corrupted,omitempty"`
-	// KeepDoubtful makes scrub keep the rows that a node with lost tombstones cannot tell from deleted rows.
+	// KeepDoubtful makes the refills that are waiting keep the rows that may have been deleted. It applies to scrub.
 	KeepDoubtful bool `json:"keep_doubtful,omitempty"`
 	// All makes upgradesstables also rewrite the SSTables that already have the current version. A nonzero MaxTimestamp limits the rewrite
 	// to SSTables that were created before that time.

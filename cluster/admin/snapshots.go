@@ -41,8 +41,6 @@ type Snapshot struct {
 	Expires int64 `json:"expiration_time"` // 0: never
 	// Held says that a backup is copying the snapshot, so that it cannot be cleared.
 	Held bool `json:"held,omitempty"`
-	// AwaitsRepair says that the snapshot holds imported rows which no repair has spread yet, so that it cannot be cleared.
-	AwaitsRepair bool `json:"awaits_repair,omitempty"`
 }
 
 // SnapshotArguments are the arguments of nodetool snapshot. The field Keyspaces selects whole keyspaces, and the field Table narrows a
@@ -154,19 +152,13 @@ func clearSnapshot(_ context.Context, n Snapshotter, a ClearArguments) error {
 	case a.Tag != "" && a.All:
 		return Argument("Specify only one of snapshot name or --all")
 	}
-	held, unrepaired := false, ""
+	held := false
 	err := n.ClearSnapshots(func(s *Snapshot) bool {
 		picked := (a.All || s.Tag == a.Tag) && (len(a.Keyspaces) == 0 || slices.Contains(a.Keyspaces, s.Keyspace)) &&
 			(a.OlderThan == 0 || s.Created < a.OlderThan)
 		held = held || picked && s.Held
-		if picked && s.AwaitsRepair {
-			unrepaired = s.Keyspace + " " + s.Table
-		}
 		return picked
 	})
-	if err == nil && unrepaired != "" && !a.All {
-		return Refused("Snapshot %s holds imported rows that other replicas may lack. It goes by itself after nodetool repair %s", a.Tag, unrepaired)
-	}
 	if err == nil && held && !a.All {
 		return Refused("Snapshot %s is being copied by helenus backup. It can be cleared a minute after that has stopped", a.Tag)
 	}

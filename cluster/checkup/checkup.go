@@ -90,6 +90,9 @@ type Facts struct {
 	// with enough memory.
 	MemoryRaise int64 `json:"memory_raise,omitempty"`
 
+	// Refills describes the rows that the node has lost.
+	Refills Refills `json:"refills,omitzero"`
+
 	// Stuck lists the writes that the node cannot complete. The node may not give up on them, because their outcome is already decided.
 	Stuck []stuck.Write `json:"stuck,omitempty"`
 
@@ -122,6 +125,7 @@ var checks = []struct {
 	{"roles", "The roles have enough replicas.", false, roleReplicas},
 	{"replication", "The keyspaces have enough replicas, and nodes for them.", false, dataReplicas},
 	{owedCheck, "All rows have reached their owners.", false, owedRows},
+	{refillCheck, "No node lacks rows that it has lost.", true, refills},
 	{"racks", "The racks fit the replication.", false, racks},
 	{"clocks", "The clocks agree.", true, clocks},
 	{"repairs", "No repair is late.", true, repairs},
@@ -131,6 +135,9 @@ var checks = []struct {
 	{"memory", "The filters and summaries that reads need fit into memory.", true, memory},
 	{"settings", "The nodes have the same version and settings.", true, settings},
 }
+
+// occasional lists the checks that appear only if they have a finding.
+var occasional = []string{backupCheck, owedCheck, refillCheck}
 
 // If a check has too many findings, it lists the first maxFindings and only counts the rest. A finding names at most maxNames nodes or
 // keyspaces.
@@ -144,11 +151,11 @@ func Judge(c *Cluster) admin.Checkup {
 	out := admin.Checkup{Verdict: admin.Safe}
 	silent := addresses(sliceutil.Filter(c.Nodes, func(n Node) bool { return n.Facts == nil }))
 	for _, check := range checks {
-		if check.name == encryptionCheck && !usesEncryption(c) || check.name == feedsCheck && len(c.Feeds) == 0 || check.name == backupCheck && backups(c) == nil {
+		if check.name == encryptionCheck && !usesEncryption(c) || check.name == feedsCheck && len(c.Feeds) == 0 {
 			continue
 		}
 		found := check.find(c)
-		if check.name == owedCheck && len(found) == 0 {
+		if len(found) == 0 && slices.Contains(occasional, check.name) {
 			continue
 		}
 		if more := len(found) - maxFindings; more > 1 {

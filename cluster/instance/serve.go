@@ -203,7 +203,7 @@ func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *sl
 	if err := list.Set(cfg.Seeds); err != nil {
 		return nil, ConfigError{err}
 	}
-	if p.SeedSource, p.SeedsByName, p.Rejoins = list, list.HasNames(), f.Rejoins; !f.NewCluster {
+	if p.SeedSource, p.SeedsByName, p.NamedSeeds, p.Rejoins = list, list.HasNames(), list.Named, f.Rejoins; !f.NewCluster {
 		p.Listen = list.ListenTime()
 	}
 	if cfg.ReplaceAddress != "" {

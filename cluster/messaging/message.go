@@ -42,7 +42,7 @@ type Message struct {
 	// Cost, unless nil, learns what the receiver has read for the request. Nodes with a protocol version below 3 do not report that.
 	Cost cost.Sink
 	// NotLone says that a write succeeds only once a second replica has it, or that it has no second replica. Nodes with a protocol version
-	// below 4 neither send nor get it.
+	// below 4 neither send nor get it. Only the versions that keep no purge marks use it: they doubt other writes after a loss.
 	NotLone bool
 	// AsGuest sends the request as from a node that has joined no cluster, so that a node of any cluster answers it. The verb must be open
 	// to such nodes, and the caller must want the answer. Each such request opens a connection of its own.

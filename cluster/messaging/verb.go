@@ -78,10 +78,10 @@ const (
 	// Paxos state.
 	PaxosRead Verb = 62
 
-	// Missed tells a replica which of its writes other replicas have missed (see package cluster/internal/missed).
-	Missed Verb = 63
-	// Confirm asks a coordinator whether it has reported all such writes.
-	Confirm Verb = 64
+	// The numbers 63 and 64 must stay unused, because the versions of format 11 send them.
+
+	// KeepsMarks asks whether a node records what it purges (see package cluster/internal/refill).
+	KeepsMarks Verb = 65
 
 	// The package cluster/internal/coordinator uses these verbs for a remote data center.
 

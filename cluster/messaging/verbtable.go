@@ -83,8 +83,7 @@ var traits = [...]trait{
 	Compare:      {name: "VALIDATION_REQ", lane: Small},
 	RepairNote:   {name: "FINALIZE_COMMIT_MSG", lane: Small},
 	TraceEvents:  {name: "_TRACE", lane: Small},
-	Missed:       {name: "_MISSED", lane: Small},
-	Confirm:      {name: "_CONFIRM", lane: Small},
+	KeepsMarks:   {name: "_KEEPS_MARKS", lane: Small},
 
 	Relay:   {name: "_RELAY", lane: Small, pace: awaited},
 	Relayed: {name: "_RELAYED", lane: Small},

@@ -22,8 +22,8 @@ type Stage string
 const (
 	// Owed means that the owners may lack some of the holder's rows.
 	Owed Stage = "owed"
-	// Doubtful means that the hand-over was not recorded when it happened. The owners may have deleted some of the rows and purged the
-	// tombstones since, so the holder neither delivers nor removes the rows.
+	// Doubtful means that the hand-over was not recorded when it happened, or that the holder has lost tombstones. The owners may have
+	// deleted some of the rows and purged the tombstones, so the holder neither delivers nor removes the rows.
 	Doubtful Stage = "doubtful"
 	// Delivered means that all owners have the rows. The holder keeps them while other debts of the keyspace are owed, so that the
 	// operator can still set a lowered replication back at once.

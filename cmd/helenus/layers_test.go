@@ -78,7 +78,7 @@ var allowedImports = map[string]string{
 		"storage/row",
 	"cluster": "cluster/admin cluster/history cql/statements cluster/checkup cluster/foreign cluster/hint cluster/internal/autorepair cluster/internal/clock " +
 		"cluster/internal/coordinator cluster/internal/gossip cluster/internal/handover cluster/internal/loop cluster/internal/mover " +
-		"cluster/internal/backdated cluster/internal/missed cluster/internal/refill cluster/internal/replica cluster/internal/sampling cluster/internal/stuck " +
+		"cluster/internal/refill cluster/internal/replica cluster/internal/sampling cluster/internal/stuck " +
 		"cluster/internal/tableevents cluster/internal/tracing cluster/internal/transaction cluster/messaging cluster/metadata " +
 		"cluster/metrics cluster/ring cluster/stream cluster/system cql cql/guardrail internal/latency cql/schema cql/token cql/types " +
 		"internal/workers planner/exec storage storage/archive storage/arrivals storage/cdc storage/compaction storage/disks " +
@@ -98,7 +98,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/sampling":  "cluster/admin cql/schema storage/request storage/sampler internal/redact",
 	"cluster/internal/tracing":   "cluster/internal/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/internal/tableevents": "cluster/internal/autorepair cluster/internal/clock cluster/internal/coordinator cluster/internal/replica cluster/ring " +
-		"cluster/internal/missed cql/schema cql/token storage storage/answer storage/request storage/row",
+		"cql/schema cql/token storage storage/answer storage/request storage/row storage/vfs",
 	"cluster/internal/autorepair": "cluster/ring cql/schema cql/token",
 	"cluster/internal/handover": "cluster/admin cluster/internal/autorepair cluster/internal/coordinator cluster/metadata cluster/ring cql/schema " +
 		"cql/token storage",
@@ -109,12 +109,9 @@ var allowedImports = map[string]string{
 		"storage/reading storage/request storage/row storage/sstable",
 	"cluster/internal/transaction": "cluster/internal/coordinator cluster/internal/paxos cluster/internal/refill cluster/internal/stuck cluster/messaging " +
 		"cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
-	"cluster/internal/refill": "cluster/internal/coordinator cluster/ring cql/schema cql/token storage storage/answer storage/request storage/row " +
-		"cluster/internal/autorepair cluster/internal/missed storage/snapshot storage/sstable storage/vfs",
-	"cluster/internal/missed":    "cluster/ring cql/schema storage/request",
-	"cluster/internal/backdated": "cql/schema cql/token storage storage/request storage/row",
-	"cluster/internal/clock":     "cluster/messaging cql/schema storage/vfs",
-	"cluster/hint":               "cluster/messaging cql/schema storage/format storage/vfs",
+	"cluster/internal/refill": "cluster/internal/coordinator cluster/ring cql/schema cql/token storage storage/compaction storage/request storage/row storage/vfs",
+	"cluster/internal/clock":  "cluster/messaging cql/schema storage/vfs",
+	"cluster/hint":            "cluster/messaging cql/schema storage/format storage/vfs",
 	"cluster/internal/coordinator": "cluster/internal/paxos cluster/internal/stuck cluster/messaging cluster/ring cql internal/latency cql/schema cql/token " +
 		"storage/answer storage/merge storage/request storage/row",
 	"cluster/internal/stuck": "cql/schema storage/request internal/redact",

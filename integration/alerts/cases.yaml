@@ -75,6 +75,15 @@ tests:
         exp_alerts: [{exp_labels: {instance: bad, severity: critical}, exp_annotations: {summary: "The node refuses writes, because its disk is full or its flushes fail."}}]
   - interval: 1m
     input_series:
+      - {series: 'helenus_lost_rows_tables{instance="bad"}', values: '1x300'}
+      - {series: 'helenus_lost_rows_tables{instance="good"}', values: '0x300'}
+    alert_rule_test:
+      - {alertname: HelenusLostRows, eval_time: 4m}
+      - alertname: HelenusLostRows
+        eval_time: 15m
+        exp_alerts: [{exp_labels: {instance: bad, severity: critical}, exp_annotations: {summary: "The node has lost rows, and refuses reads of them until it has fetched them."}}]
+  - interval: 1m
+    input_series:
       - {series: 'helenus_compaction_slowed_tables{instance="bad"}', values: '1x300'}
       - {series: 'helenus_compaction_slowed_tables{instance="good"}', values: '0x300'}
     alert_rule_test:

@@ -2,11 +2,9 @@ package answer
 
 import (
 	"math"
-	"reflect"
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
@@ -102,32 +100,6 @@ func TestLimits(t *testing.T) {
 		}
 		if n := len(last.Items); v.items == 3 && (last.Items[n-1].Row != nil || !last.Items[n-1].Marker.Opened.IsLive()) {
 			t.Errorf("%+v: the deletion is open", v)
-		}
-	}
-}
-
-// TestSurplusSparesImports has a row whose cell was deleted elsewhere, and whose older marker comes from an import or does not.
-func TestSurplusSparesImports(t *testing.T) {
-	ours := &Answer{Partitions: sample()[:1]}
-	ours.Partitions[0].Items[0].Row.Liveness = row.Liveness{Timestamp: 6, Expiry: row.NoLocal}
-	for _, c := range []struct {
-		imported  []int64
-		row, cell bool
-	}{{nil, true, false}, {[]int64{6}, false, true}, {[]int64{6, 9}, false, false}} {
-		spared := Spared{From: func(token.Token) int64 { return 100 }, Late: func(*Partition, *row.Row, bool) ([]int64, error) { return c.imported, nil }}
-		got, err := Surplus(row.NewLayout(table()), ours, &Answer{}, spared, false)
-		if err != nil || len(got) > 0 != (c.row || c.cell) {
-			t.Fatalf("%+v: %d mutations, %v", c, len(got), err)
-		}
-		var want request.Builder
-		want.Reset(table(), ours.Partitions[0].Key, ours.Partitions[0].Token)
-		if want.Row(ints(1, 2)); c.row {
-			want.DeleteRow(row.Deletion{Timestamp: 9, Local: row.LongAgo})
-		} else {
-			want.Cell(row.Cell{Column: 4, Timestamp: 9, Local: row.LongAgo})
-		}
-		if len(got) > 0 && !reflect.DeepEqual(got[0], want.Mutation()) {
-			t.Errorf("%+v: %+v", c, got[0])
 		}
 	}
 }

@@ -46,6 +46,9 @@ type Options struct {
 	LongestTTL func(table schema.UUID) int32
 	// Obsolete, unless nil, returns a predicate for the rows of a table that need not be kept. It returns nil if all rows must be kept.
 	Obsolete func(t *schema.Table) func(key []byte, r *row.Row) bool
+	// Purging, unless nil, is called before a task replaces SSTables from which it has purged something. It gets the highest write timestamp
+	// of the purged tombstones and expired cells. An error stops the task.
+	Purging func(t *schema.Table, timestamp int64) error
 	// Salvaging, unless nil, is called before a scrub replaces a damaged SSTable. An error ends the scrub.
 	Salvaging func(s Store, l Live, lost []token.Range) error
 	// Damaged, unless nil, is called when a task has found an SSTable damaged. It must not block.

@@ -235,6 +235,8 @@ type Damage struct {
 	ID string
 	// Lost is the number of partitions that a scrub could not read.
 	Lost int
+	// Ranges are token ranges that contain those partitions.
+	Ranges []token.Range
 }
 
 // wakeAll makes all goroutines that wait for a change check their conditions again.

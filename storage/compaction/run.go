@@ -45,6 +45,10 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 		return nil, err
 	}
 	defer release()
+	t.purged = row.NoTimestamp
+	for _, x := range unread {
+		t.purged = max(t.purged, x.MaxTimestamp)
+	}
 	if t.Kind == Cleanup {
 		switch all, none := keptOf(live[0], t.Ranges); {
 		case all:
@@ -82,6 +86,9 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 		}
 	}
 	if err == nil {
+		err = m.announcePurge(s, t)
+	}
+	if err == nil {
 		err = m.exchange(job, s, t, removed, outputs)
 	}
 	if err != nil {
@@ -102,6 +109,17 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 		st.written += bytesOut
 	}
 	return out, nil
+}
+
+// announcePurge calls Options.Purging. Its error is not wrapped, because damage that the callback has met is not in the task's inputs.
+func (m *Manager) announcePurge(s Store, t *Task) error {
+	if t.purged == row.NoTimestamp || m.opts.Purging == nil {
+		return nil
+	}
+	if err := m.opts.Purging(s.Schema(), t.purged); err != nil {
+		return fmt.Errorf("%w, because its purge cannot be recorded: %s", ErrStopped, err.Error())
+	}
+	return nil
 }
 
 // exchange replaces SSTables of a store with the outputs of a job. The job claims its outputs before they become live, so that no other
@@ -244,7 +262,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 			if err != nil {
 				return out, err
 			}
-			in, t.lost = inputOf(l, l.Projection.Salvage(skip)), len(skip)
+			in, t.lost = inputOf(l, l.Projection.Salvage(skip)), Damage{l.ID, len(skip), lost}
 		}
 		mt.inputs = append(mt.inputs, in)
 		sources = append(sources, in)
@@ -262,12 +280,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	if t.Provide != ProvideNone {
 		src = newGarbage(layout, src, others, t.Provide == ProvideCell)
 	}
-	if m.opts.Obsolete != nil {
-		if is := m.opts.Obsolete(table); is != nil {
-			src = &needed{Source: src, obsolete: is}
-		}
-	}
-	if !t.NoPurge {
+	if src = m.trim(src, t, table); !t.NoPurge {
 		src = merge.Purge(src, m.purger(t, table, tables, bounds))
 	}
 	next := func() *row.Partition {
@@ -298,7 +311,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 // purger returns the purge rules of a task.
 func (m *Manager) purger(t *Task, table *schema.Table, inputs []*Table, b *purgeBounds) merge.Purger {
 	p := t.purging(m.grace(table))
-	p.IgnoreGrace, p.Overlap, p.Lapse = t.IgnoreGrace, b.of, m.lapse(table)
+	p.IgnoreGrace, p.Overlap, p.Lapse, p.Highest = t.IgnoreGrace, b.of, m.lapse(table), &t.purged
 	if p.OnlyRepaired = t.AllRepaired; t.AllRepaired {
 		p.OldestUnrepaired = math.MinInt64
 		if allRepaired(inputs) {

@@ -30,22 +30,37 @@ func (m *Manager) Salvage(ctx context.Context, table schema.UUID) ([]Damage, err
 // Lossless reports whether Salvage would keep all rows of a table. That is the case, for example, if only the index of an SSTable is
 // damaged.
 func (m *Manager) Lossless(ctx context.Context, table schema.UUID) (bool, error) {
+	found, err := m.examine(ctx, table, func(l Live) bool { return m.isDamagedLocked(table, l) })
+	return err == nil && len(found) == 0, err
+}
+
+// Examine returns what Scrub would lose, and rewrites nothing.
+func (m *Manager) Examine(ctx context.Context, table schema.UUID) ([]Damage, error) {
+	return m.examine(ctx, table, func(l Live) bool { return l.Projection != nil })
+}
+
+// examine reads the SSTables that the callback selects. The callback runs under the manager's mutex.
+func (m *Manager) examine(ctx context.Context, table schema.UUID, selected func(Live) bool) (found []Damage, err error) {
 	m.mu.Lock()
 	st := m.stores[table]
 	if st == nil {
 		m.mu.Unlock()
-		return true, nil
+		return nil, nil
 	}
 	moment := st.Acquire()
 	defer moment.Release()
-	damaged := slices.DeleteFunc(slices.Clone(moment.Tables()), func(l Live) bool { return !m.isDamagedLocked(table, l) })
+	list := sliceutil.Filter(moment.Tables(), selected)
 	m.mu.Unlock()
-	for _, l := range damaged {
-		if lost, _, err := m.probe(ctx, row.NewLayout(l.Projection.Table()), l); err != nil || len(lost) > 0 {
-			return false, err
+	for _, l := range list {
+		lost, ranges, err := m.probe(ctx, row.NewLayout(l.Projection.Table()), l)
+		if err != nil {
+			return nil, err
+		}
+		if len(lost) > 0 {
+			found = append(found, Damage{l.ID, len(lost), ranges})
 		}
 	}
-	return true, nil
+	return found, nil
 }
 
 // MarkDamaged records that an SSTable is damaged. The SSTable is identified by the result of its Descriptor.String.
@@ -91,8 +106,8 @@ func (m *Manager) scrub(ctx context.Context, table schema.UUID, jobs int, onlyDa
 	})
 	var out []Damage
 	for _, t := range tasks {
-		if t.lost > 0 {
-			out = append(out, Damage{ID: t.Inputs[0].ID, Lost: t.lost})
+		if t.lost.Lost > 0 {
+			out = append(out, t.lost)
 		}
 	}
 	return out, err

@@ -123,8 +123,12 @@ type Task struct {
 
 	// Cutoff says which tombstones the task may have purged. It is set while the task runs.
 	Cutoff Cutoff
-	// This field counts the damaged partitions that a scrub dropped. It is set while the task runs.
-	lost int
+	// This field describes the damaged partitions that a scrub dropped. It is set while the task runs.
+	lost Damage
+	// purged is the highest write timestamp that the current step has purged, or row.NoTimestamp.
+	purged int64
+	// discarded, unless nil, selects live data that the task removes.
+	discarded *Discarded
 }
 
 // Cutoff holds two times in Unix seconds. Data can be purged if they have expired by Now, and count as deleted before GCBefore.

@@ -41,6 +41,8 @@ type Purger struct {
 	// and only if the partition has something that is old enough to be purged. If Overlap is nil, there are no other data, as in a read
 	// that has merged all sources.
 	Overlap func(tok token.Token, key []byte) (least int64, any bool)
+	// Highest, unless nil, is raised to the write timestamp of all that is purged.
+	Highest *int64
 }
 
 // Timeless returns a bound for a table's write timestamps. Timestamps at or above the bound count as arbitrary numbers and not as times.
@@ -176,7 +178,13 @@ func (r *purgedRows) old(timestamp, local int64, ttl int32) bool {
 			r.below, r.bounded = r.p.Overlap(r.part.Token, r.part.Key)
 		}
 	}
-	return !r.bounded || timestamp < r.below
+	if r.bounded && timestamp >= r.below {
+		return false
+	}
+	if h := r.p.Highest; h != nil {
+		*h = max(*h, timestamp)
+	}
+	return true
 }
 
 // purges reports whether to purge a deletion.

@@ -16,7 +16,7 @@ const (
 	NoTimestamp int64 = math.MinInt64
 	// NoLocal is the local deletion time of data that neither expires nor is deleted.
 	NoLocal int64 = math.MaxInt64
-	// LongAgo is the local deletion time of the tombstones that remove stale rows while a node re-replicates lost data. These tombstones
+	// LongAgo is the local deletion time of the tombstones with which older versions remove stale rows after a loss. These tombstones
 	// may be purged at once.
 	LongAgo int64 = 1
 )

@@ -38,6 +38,9 @@ type Snapshot struct {
 	files []string // the data files that the manifest names; nil if it cannot be read
 }
 
+// Dir returns the folder of the snapshot.
+func (s *Snapshot) Dir() string { return s.dir }
+
 // List returns all snapshots, ordered by tag, keyspace and table. It includes the snapshots of dropped tables.
 func (sn *Keeper) List() ([]Snapshot, error) {
 	return sn.Tagged("")
@@ -268,11 +271,6 @@ func (sn *Keeper) SSTables(s *Snapshot) ([]SSTable, error) {
 	// A removal deletes the manifest first. If the manifest is still there, the listing above was complete.
 	_, err := sn.Root.FS.Stat(manifest)
 	return out, err
-}
-
-// OpenSSTable opens one of the SSTables of a snapshot of the table t.
-func (sn *Keeper) OpenSSTable(s *Snapshot, d sstable.Descriptor, t *schema.Table) (*sstable.Reader, error) {
-	return sstable.Open(sn.Root.FS, s.dir, d, sstable.OpenOptions{Table: t})
 }
 
 // OpenFile opens a file of a snapshot. The table may have been dropped since.

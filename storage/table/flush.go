@@ -17,8 +17,8 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Freeze replaces the memtables of the stores, of their indexes, and of the tables from Options.FlushFirst by new ones. It queues the old
-// memtables that are not empty for flushing. Dropped stores are skipped.
+// Freeze replaces the memtables of the stores, and of their indexes, by new ones. It queues the old memtables
+// that are not empty for flushing. Dropped stores are skipped.
 func (ts *Set) Freeze(stores ...*Store) {
 	fresh := map[*Store]*Memtable{}
 	for _, st := range stores {
@@ -29,51 +29,37 @@ func (ts *Set) Freeze(stores ...*Store) {
 			}
 		}
 	}
-	var first []*Store
 	ts.gate.Lock()
 	seq := ts.opts.Sequence()
 	for _, st := range stores {
-		if fresh[st] != nil {
-			first = append(first, ts.freezeLocked(st, fresh, seq)...)
+		v := st.Current()
+		if _, dirty := v.Active(); !dirty || fresh[st] == nil {
+			continue
 		}
+		// Freeze the index memtables first. A flush may begin as soon as the base table's memtable shows as frozen, and the flush must
+		// include them.
+		var ofIndexes []indexMemtable
+		for _, s := range v.IndexStores() {
+			if s.Current().Mem.Clean() {
+				continue
+			}
+			next := fresh[s]
+			if next == nil { // the index was created just now
+				next = newMemtable(s.Schema(), 0)
+			}
+			ofIndexes = append(ofIndexes, indexMemtable{s, s.freezeLocked(next, seq)})
+		}
+		v.Mem.ofIndexes = ofIndexes
+		st.freezeLocked(fresh[st], seq)
 	}
 	ts.gate.Unlock()
-	for _, st := range append(first, stores...) {
+	for _, st := range stores {
 		ts.flushes.enqueue(st)
 	}
 }
 
-// freezeLocked freezes a store if it has anything to flush, and returns the stores that must be flushed first. The map "fresh" holds the
-// new memtables that were made before the caller locked Set.gate.
-func (ts *Set) freezeLocked(st *Store, fresh map[*Store]*Memtable, seq uint64) (first []*Store) {
-	v := st.Current()
-	if _, dirty := v.Active(); !dirty {
-		return nil
-	}
-	// Freeze the store's own memtable last. A flush may begin as soon as it shows as frozen, and the flush must include the others.
-	for _, id := range ts.opts.FlushFirst(st.Schema()) {
-		if s := ts.Get(id); s != nil {
-			ts.freezeLocked(s, fresh, seq)
-			first = append(first, s)
-		}
-	}
-	var ofIndexes []indexMemtable
-	for _, s := range v.IndexStores() {
-		if !s.Current().Mem.Clean() {
-			ofIndexes = append(ofIndexes, indexMemtable{s, s.freezeLocked(fresh[s], seq)})
-		}
-	}
-	v.Mem.ofIndexes, v.Mem.flushFirst = ofIndexes, first
-	st.freezeLocked(fresh[st], seq)
-	return first
-}
-
 // freezeLocked gives the store a new memtable and returns the old one. The caller must hold Set.gate exclusively, which blocks writes.
-// If "next" is nil, the method makes the new memtable.
 func (st *Store) freezeLocked(next *Memtable, seq uint64) *Memtable {
-	if next == nil {
-		next = newMemtable(st.Schema(), 0)
-	}
 	m := st.Current().Mem
 	m.upTo, m.done = seq, make(chan struct{})
 	m.attempt.Store(&attempt{failed: make(chan struct{})})
@@ -104,10 +90,9 @@ func (ts *Set) Flush(ctx context.Context, stores []*Store) error {
 	return nil
 }
 
-// flushOldest flushes a store's oldest frozen memtable and records success or failure.
+// flushOldest flushes a store's oldest frozen memtable and records success or failure. Only one goroutine does so at a
+// time.
 func (ts *Set) flushOldest(st *Store) error {
-	st.flushing.Lock()
-	defer st.flushing.Unlock()
 	v := st.Current()
 	if len(v.Frozen) == 0 {
 		return nil
@@ -139,9 +124,6 @@ func (ts *Set) flush(st *Store, m *Memtable) error {
 		// The manifest is about to record that this memtable's commit log records are flushed. Sync the log first. Otherwise a crash could
 		// lose records whose sequence numbers the manifest already counts as flushed.
 		err := errors.Join(ts.opts.SyncLog(), ts.saveTTL(st))
-		if err == nil {
-			err = ts.flushAhead(m)
-		}
 		if err == nil {
 			files, err = ts.writeMemories(st, m)
 		}
@@ -182,19 +164,6 @@ func (ts *Set) flush(st *Store, m *Memtable) error {
 	}
 	ts.publish(st, m, files[0])
 	ts.checkLive(st)
-	return nil
-}
-
-// flushAhead flushes the memtables that must be on disk before m. It cannot leave them to the queue, because all of the queue's goroutines
-// may be waiting for them.
-func (ts *Set) flushAhead(m *Memtable) error {
-	for _, st := range m.flushFirst {
-		for slices.ContainsFunc(st.Current().Frozen, func(x *Memtable) bool { return x.upTo <= m.upTo }) {
-			if err := ts.flushOldest(st); err != nil {
-				return err
-			}
-		}
-	}
 	return nil
 }
 

@@ -32,8 +32,6 @@ type Memtable struct {
 	attempt atomic.Pointer[attempt]
 	// ofIndexes holds the index memtables that were frozen at the same time. They are flushed together.
 	ofIndexes []indexMemtable
-	// flushFirst holds the stores from Options.FlushFirst, which were frozen at the same time.
-	flushFirst []*Store
 	// The field "files" holds the SSTables that a flush has written from this memtable and its index memtables. An element is nil if its
 	// memtable had nothing to write. The flag "written" is true while "files" is valid: from the moment the SSTables are written until the
 	// manifest lists them. Store.publishing guards both fields.

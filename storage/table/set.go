@@ -52,9 +52,6 @@ type Options struct {
 	// the log records of all memtables durable.
 	Sequence func() uint64
 	SyncLog  func() error
-	// FlushFirst returns the tables whose earlier writes must be in SSTables before the rows of a table are. It is called while writes are
-	// blocked. For the tables that it returns, it must itself return none.
-	FlushFirst func(*schema.Table) []schema.UUID
 	// Read reads the hidden table of an index.
 	Read func(context.Context, *request.Read, *Store) row.Iterator
 	Events
@@ -82,8 +79,8 @@ type Events struct {
 // Set holds the tables of one engine. It is safe for concurrent use, but the caller must run only one schema change or truncation at a
 // time.
 //
-// Locks are taken in this order: Store.adopting, the caller's lock for schema changes and truncations, Store.flushing (that of a table
-// from Options.FlushFirst last), Store.publishing, Set.gate, Store.mu.
+// Locks are taken in this order: Store.adopting, the caller's lock for schema changes and truncations, Store.publishing, Set.gate,
+// Store.mu.
 type Set struct {
 	opts     Options
 	root     *folder.Root

@@ -39,8 +39,6 @@ type Store struct {
 	unlisted   atomic.Bool // the schema lacks the table, but no DROP is known
 	// The flag "busy" says that the store is on the Set's list of stores that the maintenance loop has to check.
 	busy atomic.Bool
-	// The lock "flushing" is held while the oldest frozen memtable is flushed.
-	flushing longlock.Mutex
 	// queued says that the store is in the flush queue. Guarded by the queue's lock.
 	queued bool
 	// flushFailure is set while flushes fail.

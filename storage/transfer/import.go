@@ -172,8 +172,7 @@ func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string
 			if !viewsReady() {
 				return errViewsBehind
 			}
-			brought := Brought{Dir: st.Dir, SSTables: descriptors(added), IntoEmpty: st.Current().Empty()}
-			if err := tr.host.Bringing(st.Schema(), brought); err != nil {
+			if err := tr.host.Bringing(st.Schema()); err != nil {
 				return err
 			}
 			return tr.tables.Exchange(st, nil, added, void)

@@ -53,11 +53,14 @@ func (tr *Service) Adopt(stats *Adoption, admit func(*schema.Table) error) {
 		if err := st.CheckNames(); err != nil {
 			stats.Left = append(stats.Left, err)
 		}
-		if err := admit(st.Schema()); err != nil && len(fresh) > 0 && tr.root.KnowsOwnSSTables() {
+		if len(fresh) == 0 {
+			continue
+		}
+		if err := admit(st.Schema()); err != nil && tr.root.KnowsOwnSSTables() {
 			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.Dir, err))
 			continue
 		}
-		if t := st.Schema(); len(fresh) > 0 && !tr.root.Restored && tr.needsRewrite(t) {
+		if t := st.Schema(); !tr.root.Restored && tr.needsRewrite(t) {
 			stats.ToRefresh = append(stats.ToRefresh, t)
 			continue
 		}

@@ -27,7 +27,7 @@ type Host struct {
 	Flush   func(ctx context.Context, tables ...schema.UUID) error
 	// Bringing is called before SSTables from a folder are added to a table. It runs within a call of Host.Steady. If it returns an error,
 	// no SSTable is added.
-	Bringing func(*schema.Table, Brought) error
+	Bringing func(*schema.Table) error
 	// UnlessTruncated runs f while no truncation can begin. The caller passes an earlier result of st.Truncations. If the table has been
 	// truncated since then, UnlessTruncated returns an error instead of running f.
 	UnlessTruncated func(st *table.Store, truncations int64, f func() error) error
@@ -40,15 +40,6 @@ type Host struct {
 
 	Partitioner     token.Partitioner
 	ColumnIndexSize int // in bytes
-}
-
-// Brought describes the SSTables that an import is about to make live.
-type Brought struct {
-	// Dir is the table's folder, which already has the SSTables.
-	Dir      string
-	SSTables []sstable.Descriptor
-	// IntoEmpty is true if the table has no other data.
-	IntoEmpty bool
 }
 
 // Service begins the transfers of one engine. It is safe for concurrent use.

@@ -80,6 +80,7 @@ func (l *losing) expectRow() {
 }
 
 // TestLoneWritesSurviveLoss crashes and damages the only node that has a row, before the write has timed out on the other replicas.
+// Nothing was purged, so the row must stay.
 func TestLoneWritesSurviveLoss(t *testing.T) {
 	for _, c := range []struct{ name, valueType, statement string }{
 		{"plain", "int", "INSERT INTO k.t (k, v) VALUES (1, 1)"},
@@ -92,11 +93,7 @@ func TestLoneWritesSurviveLoss(t *testing.T) {
 				l := startLosing(t, c.valueType, "")
 				l.Nodes[0].CutOff()
 				l.query(c.statement, cql.LocalOne)
-				if l.crash(0); !strings.Contains(l.Tool(0, "status"), "--keep-doubtful") {
-					t.Error("nodetool status does not ask about the row")
-				}
-				l.Tool(0, "scrub --keep-doubtful k t")
-				<-time.After(10 * time.Second)
+				l.crash(0)
 				l.expectRow()
 			})
 		})

@@ -61,10 +61,10 @@ type Clock struct {
 	// node's uptime.
 	unheard bool
 	// pastEnd is the time at which the node's previous run ended.
-	pastEnd  int64
-	previous Past
-	watched  bool // set by MarkWatched
-	born     time.Time
+	pastEnd int64
+	// keepsMarks is the value of Past.KeepsMarks for the next save.
+	keepsMarks atomic.Bool
+	born       time.Time
 	// This is the total time that the machine has spent suspended, as of the last check of the clock.
 	slept int64
 	// This is the node's uptime at the moment when the wall clock last jumped, or last came back to the expected time.
@@ -92,7 +92,8 @@ func (r reading) latest() int64 { return max(r.wall, r.trusted) }
 
 // New returns a clock.
 func New(o Options) *Clock {
-	c := &Clock{previous: o.Past, now: o.Now, wall: o.Wall, unsaved: make(chan struct{}, 1), unheard: o.Member, slept: suspended()}
+	c := &Clock{now: o.Now, wall: o.Wall, unsaved: make(chan struct{}, 1), unheard: o.Member, slept: suspended()}
+	c.keepsMarks.Store(o.Past.KeepsMarks)
 	c.peers, c.unreporting = map[schema.UUID]sample{}, map[schema.UUID]bool{}
 	if c.now == nil {
 		c.now = time.Now

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
-	"math"
 	"path"
 	"time"
 
@@ -36,27 +35,19 @@ type Past struct {
 	Jumped int64 `json:"jumped,omitempty"`
 	// Stopped is true if the node shut down cleanly. The clock was then not used after this save.
 	Stopped bool `json:"stopped,omitempty"`
-	// Watched is set once the node has a record of all its lone writes (see package missed). It is in this file because an older version
+	// KeepsMarks is set once the node has a record of what it has purged (see package refill). It is in this file because an older version
 	// rewrites the file without it, so that a downgrade is noticed too.
-	Watched bool `json:"watched,omitempty"`
+	KeepsMarks bool `json:"keeps_marks,omitempty"`
 }
 
-// End returns a time by which the run had ended, in Unix microseconds. It returns the highest time if nothing was saved.
-func (p Past) End() int64 {
-	if p.Own == 0 {
-		return math.MaxInt64
+// KeepsMarks returns Past.KeepsMarks.
+func (c *Clock) KeepsMarks() bool { return c.keepsMarks.Load() }
+
+// SetKeepsMarks sets Past.KeepsMarks from the next save on.
+func (c *Clock) SetKeepsMarks() {
+	if !c.keepsMarks.Swap(true) {
+		c.expire()
 	}
-	return p.Own + p.Jump + margin
-}
-
-// Previous returns what the node's previous run has saved.
-func (c *Clock) Previous() Past { return c.previous }
-
-// MarkWatched sets Past.Watched from the next save on.
-func (c *Clock) MarkWatched() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.watched = true
 }
 
 // ReadPast reads the saved state of the clock from a node's folder. It returns the zero value if the file does not exist, and the zero
@@ -117,7 +108,7 @@ func (c *Clock) past() Past {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r, now := c.lookLocked()
-	p := Past{Own: r.own, Count: max(r.count, c.count.Load()), Watched: c.previous.Watched || c.watched}
+	p := Past{Own: r.own, Count: max(r.count, c.count.Load()), KeepsMarks: c.KeepsMarks()}
 	if r.step() > 0 {
 		p.Jump, p.Jumped = r.step(), r.own-(c.uptimeLocked(now)-c.changed)
 	}

@@ -81,6 +81,8 @@ type Hints interface {
 	Keep(n *ring.Node, mutations []byte, made time.Time) bool
 	// Save syncs all hints to disk, and passes the result to the callback "done".
 	Save(done func(ok bool))
+	// NoteLastCopy says that a write has succeeded only because its hints were stored.
+	NoteLastCopy()
 }
 
 // noHints implements Hints for a node that stores no hints.
@@ -88,29 +90,9 @@ type noHints struct{}
 
 func (noHints) Keep(*ring.Node, []byte, time.Time) bool { return false }
 
+func (noHints) NoteLastCopy() {}
+
 func (noHints) Save(done func(ok bool)) { done(false) }
-
-// Misses learns of the writes that some replicas have not acknowledged. The mutations are encoded as for Hints. No method may block.
-type Misses interface {
-	// Write is called once a write has ended on all replicas.
-	Write(mutations []byte, absent []*ring.Node)
-	// Commit is called for each replica that misses the commit of a transaction, which a majority applies.
-	Commit(mutations []byte, absent *ring.Node)
-	// BeginLone is called before a lone write is sent. If its result is not 0, EndLone gets it after any call of Write.
-	BeginLone() (round uint64)
-	EndLone(round uint64)
-}
-
-// noMisses implements Misses for a node that reports nothing.
-type noMisses struct{}
-
-func (noMisses) Write([]byte, []*ring.Node) {}
-
-func (noMisses) Commit([]byte, *ring.Node) {}
-
-func (noMisses) BeginLone() uint64 { return 0 }
-
-func (noMisses) EndLone(uint64) {}
 
 // Timeouts are how long the coordinator waits for replicas.
 type Timeouts = cql.Timeouts
@@ -163,10 +145,7 @@ type Options struct {
 	// VotesSync is true if the local replica syncs its Paxos votes, so that a vote always waits for the disk.
 	VotesSync bool
 	// Hints stores the writes that other nodes have missed. It is nil if this node stores no hints.
-	Hints Hints
-	// Misses may be nil. If it is set, so must be Lone, which is called before the local replica applies a lone write.
-	Misses   Misses
-	Lone     func(coordinator netip.AddrPort, ms []request.Mutation)
+	Hints    Hints
 	Batchlog BatchlogStrategy
 	Timeouts Timeouts
 }
@@ -203,8 +182,6 @@ type state struct {
 	fence              func() uint64
 	lacks              func(*request.Read) bool
 	hints              Hints
-	misses             Misses
-	lone               func(netip.AddrPort, []request.Mutation)
 	speeds             speeds
 	held               func(*schema.Table) request.Held
 	peerLacksPaxosRead func() bool
@@ -264,7 +241,6 @@ func New(o Options) *Coordinator {
 		c.rounds.Store(uint32(o.Random(1 << 32)))
 		c.relays.tickets.Store(uint64(o.Random(1 << 62)))
 	}
-	c.misses, c.lone = cmp.Or[Misses](o.Misses, noMisses{}), o.Lone
 	c.contended, c.batchlog, c.maxMessage = o.Contended, o.Batchlog, cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage)
 	c.health, c.votesSync, c.slowed = cmp.Or[Health](o.Health, noSuspects{}), o.VotesSync, o.Slowed
 	c.SetTimeouts(o.Timeouts)
@@ -294,9 +270,6 @@ func (c *Coordinator) Network() Network { return c.net }
 
 // Hints returns the store of hints for the nodes that have missed writes.
 func (c *Coordinator) Hints() Hints { return c.hints }
-
-// Misses returns the receiver of the writes that replicas have missed.
-func (c *Coordinator) Misses() Misses { return c.misses }
 
 // Repairs returns how many reads have found that replicas do not agree.
 func (c *Coordinator) Repairs() int64 { return c.repairs.Load() }

@@ -116,10 +116,6 @@ func (c *Coordinator) lacksShard(m request.Mutation) bool {
 
 // lead applies increments locally and replicates the result.
 func (c *Coordinator) lead(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, timeout time.Duration, done func(error)) {
-	// The count may sync the commit log, and the record of a lone write must be as durable as the write.
-	if c.lone != nil && isLone(p.BlockFor(cl, c.self.DC), len(p.Writers(ms[0].Token))) {
-		c.lone(c.self.Internode, ms)
-	}
 	led, err := c.count(p, ms)
 	if err != nil {
 		done(c.WriteError(err, cl, cql.WriteCounter))

@@ -3,16 +3,14 @@ package coordinator
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 
-	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // ErrLacking means that a replica refuses a request because it has lost rows that the request needs. The replica has done nothing, so the
@@ -25,88 +23,53 @@ func IsLacking(err error) bool {
 	return ok && *f == *ErrLacking
 }
 
-// Pruning says which rows Prune may remove.
-type Pruning struct {
-	// Spared describes the data that may never have reached the replicas with which Prune compares this node.
-	Spared answer.Spared
-	// Timeless makes Prune also remove rows whose timestamps do not show their age (see merge.Timeless), and cells that hide an
-	// older version on the other replicas.
-	Timeless bool
-	// Begin is a callback that runs before each removal.
-	Begin func() error
-
-	// This set holds the hashes of data that only this node has, but whose age cannot be derived from their timestamps. If Prune finds
-	// such data, it makes two passes. The first pass only records the hashes here, and the second pass may remove only the recorded data.
-	doubted map[answer.Element]bool
-	// This flag is true during the second pass of Prune.
-	second bool
+// Surplus describes the live data that this node has and all sources of a Refill lack.
+type Surplus struct {
+	// Any is set if there are such data, and Oldest is then their lowest write timestamp.
+	Any    bool
+	Oldest int64
 }
 
-// Prune compares this node with other replicas, called witnesses, and removes old data that only this node has. The witnesses once had
-// these data too. So the data must have been deleted, and their tombstones purged.
-//
-// The age of some data cannot be derived from their timestamps. Such data may be new writes that have not reached the witnesses yet. If
-// Prune finds such data, it returns the function "finish", which the caller must call. That function waits until those writes have timed
-// out, and removes the data that the witnesses still lack.
-func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyRange, witnesses []*ring.Node, p Pruning) (finish func() error, err error) {
-	nodes := append([]*ring.Node{c.self}, witnesses...)
-	pass := func() error {
-		return c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, prune: &p, Among: func([]*ring.Node) ([]*ring.Node, error) { return nodes, nil }})
+func (s *Surplus) add(timestamp int64) {
+	if !s.Any || timestamp < s.Oldest {
+		*s = Surplus{true, timestamp}
 	}
-	p.doubted = map[answer.Element]bool{}
-	if err := pass(); err != nil || len(p.doubted) == 0 {
-		return nil, err
-	}
-	p.second = true
-	due := c.clock.Now().Add(2 * c.timeouts.Load().Write)
-	return func() error {
-		if err := c.sleep(ctx, max(due.Sub(c.clock.Now()), 0)); err != nil {
-			return err
-		}
-		return pass()
-	}, nil
 }
 
-// dropSurplus removes the old data that only this node has, in the part of the range that Prune has just compared. The parameter "has"
-// holds a set of row hashes for each replica, beginning with this node.
-func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answer) error {
-	var sides [2]*answer.Answer
-	p := r.prune
-	if p.second {
-		has = slices.Concat([]map[answer.Element]bool{maps.Clone(has[0])}, has[1:])
-		maps.DeleteFunc(has[0], func(e answer.Element, _ bool) bool { return !p.doubted[e] })
-	}
-	for i, side := range [][]map[answer.Element]bool{has[:1], has[1:]} {
-		var picked []*answer.Answer
-		for _, a := range parts {
-			picked = append(picked, a.Pick(func(e answer.Element) bool {
-				return slices.ContainsFunc(side, func(m map[answer.Element]bool) bool { return m[e] })
-			}))
-		}
-		var err error
-		if sides[i], err = answer.Merge(r.layout, picked, false); err != nil {
-			return err
-		}
-	}
-	if !p.second && p.Timeless {
-		trial := p.Spared
-		trial.Deleting = nil
-		doubtful, err := answer.Surplus(r.layout, sides[0], sides[1], trial, true)
-		if err != nil {
-			return err
-		}
-		for e := range has[0] {
-			if len(doubtful) > 0 && !slices.ContainsFunc(has[1:], func(m map[answer.Element]bool) bool { return m[e] }) {
-				p.doubted[e] = true
+// Refill fetches all rows and tombstones of a range that one of the sources has and this node lacks, even the tombstones that could be
+// purged. The parameter "lacking" lists the sources that have answered ErrLacking. They are asked for the rows that they still have.
+func (c *Coordinator) Refill(ctx context.Context, t *schema.Table, r request.KeyRange, sources, lacking []*ring.Node) (Surplus, error) {
+	var s Surplus
+	err := c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, lacking: lacking, surplus: &s, Among: c.PullFrom(sources)})
+	return s, err
+}
+
+// noteSurplus compares the merge of all replicas' differing rows with the merge of the sources' rows alone.
+func (r *repair) noteSurplus(merged *answer.Answer, has []map[answer.Element]bool, parts []*answer.Answer) error {
+	theirs, err := r.mergeOf(parts, func(e answer.Element) bool {
+		for i, n := range r.nodes {
+			if has[i][e] && !r.c.isSelf(n) {
+				return true
 			}
 		}
-	}
-	ms, err := answer.Surplus(r.layout, sides[0], sides[1], p.Spared, p.second)
-	if err != nil || len(ms) == 0 {
+		return false
+	})
+	if err != nil {
 		return err
 	}
-	if err := p.Begin(); err != nil {
-		return err
+	var x row.Row
+	now := r.c.trusted().Unix()
+	for _, m := range answer.Diff(r.layout, merged, theirs, nil, false) {
+		err = errors.Join(err, m.EachRow(&x, func([]byte) {
+			if x.Liveness.IsLive(now) {
+				r.surplus.add(x.Liveness.Timestamp)
+			}
+			for i := range x.Cells {
+				if c := &x.Cells[i]; c.IsLive(now) {
+					r.surplus.add(c.Timestamp)
+				}
+			}
+		}))
 	}
-	return r.c.fenced(r.p.Epoch, func() error { return r.c.local.ApplyDecided(stuck.BatchOrRepair, ms) })
+	return err
 }

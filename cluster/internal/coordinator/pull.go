@@ -19,12 +19,6 @@ func (c *Coordinator) PullFrom(sources []*ring.Node) func([]*ring.Node) ([]*ring
 	return func([]*ring.Node) ([]*ring.Node, error) { return sources, nil }
 }
 
-// PullAsIs repairs a range on this node only. It fetches all rows and deletions that one of the sources has and this node lacks. The
-// parameter "lacking" lists the sources that have answered ErrLacking. These sources are asked for the rows that they still have.
-func (c *Coordinator) PullAsIs(ctx context.Context, t *schema.Table, r request.KeyRange, sources, lacking []*ring.Node) error {
-	return c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, lacking: lacking, Among: c.PullFrom(sources)})
-}
-
 // This method fetches all rows of the range from r.source in one round trip, and writes them to this node without comparing.
 func (r *repair) copy() error {
 	var all *answer.Answer

@@ -113,6 +113,8 @@ func (n *farNode) Keep(x *ring.Node, mutations []byte, _ time.Time) bool {
 
 func (n *farNode) Save(done func(bool)) { done(true) }
 
+func (n *farNode) NoteLastCopy() {}
+
 // Alive never notices a fault.
 func (n *farNode) Alive(*ring.Node) bool { return true }
 

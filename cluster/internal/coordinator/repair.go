@@ -54,8 +54,8 @@ type Repair struct {
 	// lacking lists replicas that are known to have lost rows. They take part in the repair with the rows that they still have, instead of
 	// answering ErrLacking. If Pull is set, this node too takes part with the rows that it has, even if it is not listed.
 	lacking []*ring.Node
-	// prune, unless nil, makes the repair remove surplus data from this node instead of adding missing data (see Prune).
-	prune *Pruning
+	// surplus, unless nil, makes the repair include the tombstones that can be purged, and receives what only this node has.
+	surplus *Surplus
 	// source is an optional replica that has all the rows that this node needs. It is used only by a repair that writes to this node
 	// alone. The source's rows are copied without a comparison, if they fit into one answer.
 	source *ring.Node
@@ -220,7 +220,7 @@ func (r *repair) next() (more bool, err error) {
 		}
 	}
 	rd := &request.Read{Table: r.Table, Now: r.c.trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only, Since: r.Since}
-	if r.shadowed != nil {
+	if r.shadowed != nil || r.surplus != nil {
 		rd.Now = beforeAnyPurge(r.Table)
 	}
 	// This flag becomes true if the range being compared reaches the end of the repair's range.
@@ -362,10 +362,10 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 	if err != nil || len(parts) == 0 {
 		return err
 	}
-	if r.prune != nil {
-		return r.dropSurplus(has, parts)
-	}
 	merged, err := answer.Merge(r.layout, parts, false)
+	if err == nil && r.surplus != nil {
+		err = r.noteSurplus(merged, has, parts)
+	}
 	if err != nil {
 		return err
 	}
@@ -374,8 +374,7 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 		if self := r.c.isSelf(n); r.Pull && !self || r.Push && self {
 			continue
 		}
-		own := sliceutil.Append(nil, parts, func(a *answer.Answer) *answer.Answer { return a.Pick(func(e answer.Element) bool { return has[i][e] }) })
-		theirs, err := answer.Merge(r.layout, own, false)
+		theirs, err := r.mergeOf(parts, func(e answer.Element) bool { return has[i][e] })
 		if err != nil {
 			return err
 		}
@@ -386,6 +385,11 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 		return ErrTruncating
 	}
 	return r.send(lacks)
+}
+
+// mergeOf merges the selected elements of some answers.
+func (r *repair) mergeOf(parts []*answer.Answer, selected func(answer.Element) bool) (*answer.Answer, error) {
+	return answer.Merge(r.layout, sliceutil.Map(parts, func(a *answer.Answer) *answer.Answer { return a.Pick(selected) }), false)
 }
 
 // send writes to each replica the mutations that it lacks. lacks[i] holds the mutations for r.nodes[i]. During a move, all mutations for a

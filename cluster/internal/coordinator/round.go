@@ -358,12 +358,8 @@ func (r *round) carryOut(change []byte) {
 		r.done(nil, true, err)
 	}
 	m := r.message(messaging.PaxosCommit, q)
-	w.classify(&m, len(r.writers))
+	m.NotLone = w.notLone(len(r.writers))
 	commitHere := func() error {
-		if w.round != 0 {
-			ms, _ := request.DecodeMutations(change, r.c.table) // this node has encoded them
-			w.watchHere(ms)
-		}
 		_, err := r.stepHere(m, q)
 		return err
 	}

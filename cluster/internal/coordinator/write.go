@@ -189,15 +189,11 @@ type writing struct {
 	// decided is set if a majority has accepted the write in Paxos. The next proposer would commit the write, so it already meets the
 	// level ANY.
 	decided bool
-	// round is the result of Misses.BeginLone, or 0 if the write is not lone.
-	round uint64
 
 	mu   sync.Mutex // guards the rest
 	acks *Acks
 	// left is the number of replicas whose results are missing. It includes an extra 1 until all replicas have been asked.
 	left int
-	// absent lists the replicas that have not acknowledged the write, and never will.
-	absent []*ring.Node
 	// held is the postponed local write. It is nil if the local write was not postponed, or has ended.
 	held *heldWrite
 	// hinted is set once the write is stored in a way that meets the level ANY, usually as a hint.
@@ -224,12 +220,11 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 			live = append(live, n)
 		default:
 			w.hinted = c.hints.Keep(n, w.body, made) || w.hinted
-			w.absent = append(w.absent, n)
 		}
 	}
 	w.acks, w.left = newWriteAcks(p, cl, c.self.DC, live, ms[0].Token), len(live)+1
 	m := messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: timeout, Epoch: p.Epoch}
-	w.classify(&m, len(replicas))
+	m.NotLone = w.notLone(len(replicas))
 	if c.replaying {
 		m.Verb = messaging.ReadRepair
 	}
@@ -247,7 +242,6 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	}
 	flying.Add(-1)
 	if self && applied {
-		w.watchHere(ms)
 		w.end(c.self, nil)
 	} else if self {
 		w.end(c.self, w.applyHere(p, ms))
@@ -255,10 +249,12 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	w.end(nil, nil) // all replicas have been asked
 }
 
+// notLone returns the value of messaging.Message.NotLone for the write.
+func (w *writing) notLone(replicas int) bool { return w.acks.Need > 1 || replicas <= 1 }
+
 // applyHere applies the mutations of startWrite on the local replica.
 func (w *writing) applyHere(p *ring.Placement, ms []request.Mutation) error {
 	c := w.c
-	w.watchHere(ms)
 	return c.fenced(p.Epoch, func() error {
 		if c.replaying {
 			return c.local.ApplyDecided(stuck.BatchOrRepair, ms)
@@ -296,12 +292,7 @@ func (w *writing) end(n *ring.Node, err error) {
 	hinted := (silent || w.hintsRefusal(n, err)) && w.c.hints.Keep(n, w.body, w.made) && w.kind != cql.WriteBatch
 	kept := n == nil && w.decided && w.acks.Consistency == cql.Any
 	w.mu.Lock()
-	if err != nil {
-		w.absent = append(w.absent, n)
-	}
-	if w.left--; w.left == 0 {
-		w.report()
-	}
+	w.left--
 	w.hinted = w.hinted || hinted || kept
 	status := w.acks.Status()
 	switch {
@@ -343,6 +334,7 @@ func (w *writing) outcome(status Status, n *ring.Node, err error) error {
 	case status == Met:
 		return nil
 	case w.acks.Consistency == cql.Any && w.hinted:
+		w.c.hints.NoteLastCopy()
 		return nil
 	case status == Failed:
 		if answer := answerOf(err); answer != nil && w.c.isSelf(n) && !(w.shared && isOverloaded(err)) {

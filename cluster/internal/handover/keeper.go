@@ -179,18 +179,6 @@ func (k *Keeper) Restage(ctx context.Context, keyspaces []string, to metadata.St
 	return k.restage(ctx, k.state(), keyspaces, to, from...)
 }
 
-// EndDoubt takes some ranges out of this node's doubtful debts, after their rows have been set aside.
-func (k *Keeper) EndDoubt(ctx context.Context, keyspace string, ranges token.Ranges) error {
-	return k.report(ctx, k.state(), func(own metadata.Debts) {
-		for i, d := range own[keyspace] {
-			if d.Stage == metadata.Doubtful {
-				own[keyspace][i].Ranges = d.Ranges.Without(ranges)
-			}
-		}
-		own[keyspace] = slices.DeleteFunc(own[keyspace], func(d metadata.Debt) bool { return len(d.Ranges) == 0 })
-	})
-}
-
 func (k *Keeper) restage(ctx context.Context, begun *metadata.State, keyspaces []string, to metadata.Stage, from ...metadata.Stage) error {
 	return k.report(ctx, begun, func(own metadata.Debts) {
 		for _, name := range keyspaces {

@@ -20,7 +20,6 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/longlock"
-	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -35,10 +34,8 @@ type Acceptor interface {
 // ranges of a keyspace were repaired. Learn may be called for several sources at once.
 type Learner interface {
 	Learn(ctx context.Context, from *ring.Node, keyspace string, ranges token.Ranges) error
-	// HasBackdated reports whether a source of Learn has got rows with old timestamps since the last repair of a range.
-	HasBackdated(from *ring.Node, t *schema.Table, r token.Range) bool
-	// NoteUntraced records that this node may be the only one with such rows of a table.
-	NoteUntraced(t *schema.Table) error
+	// LearnMarks copies the record of what a source has purged.
+	LearnMarks(ctx context.Context, from *ring.Node) error
 }
 
 // Data copies and removes the data of one node. All exported fields but Learner and Gaps must be set.
@@ -55,7 +52,7 @@ type Data struct {
 	// Gaps records ranges in which this node may lack rows. It lets the replacement of a dead node finish while another replica that it
 	// needs is down.
 	Gaps *refill.Gaps
-	// Learner returns a new Learner. It is called once for each call of Copy.
+	// Learner returns a new Learner. A Learner asks each node only once.
 	Learner func() Learner
 	// Audit returns when the metadata have all debts of this node. Before that, "not owned" does not mean that the owner has a row.
 	Audit func(context.Context) error
@@ -128,10 +125,6 @@ type piece struct {
 	streamed bool
 	// partial is set if a replica that is down may have rows that the sources lack.
 	partial bool
-	// leaving and staying are the old replicas that give the range up, and the live ones that keep it.
-	leaving, staying []*ring.Node
-	// backdated is set if Learner.HasBackdated is true for a leaving replica.
-	backdated bool
 }
 
 // Copy copies the data that this node needs for a move, and returns when they are durable.
@@ -143,10 +136,12 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err != nil {
 		return err
 	}
+	var streaming []*ring.Node
 	var group errgroup.Group
 	group.SetLimit(d.Sessions)
 	for _, n := range s.Topology.Nodes() {
 		if mine := slices.DeleteFunc(slices.Clone(pieces), func(p *piece) bool { return len(p.sources) == 0 || p.sources[0].ID != n.ID }); len(mine) > 0 && n.ID != d.Self {
+			streaming = append(streaming, n)
 			group.Go(func() error {
 				return d.stream(ctx, n, stream.Plan{ID: m.ID, Operation: string(m.Kind), Epoch: s.Epoch}, mine)
 			})
@@ -167,7 +162,7 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err := d.Coordinator.Sweep(ctx, rest); err != nil {
 		return err
 	}
-	if err := errors.Join(d.spreadBackdated(ctx, pieces), d.noteGaps(pieces), d.Engine.Sync(), d.Engine.FlushEssential(ctx)); err != nil {
+	if err := errors.Join(d.learnMarks(ctx, streaming), d.noteGaps(pieces), d.Engine.Sync()); err != nil {
 		return err
 	}
 	d.Log.Info("This node has its share of the data", slog.String("operation", string(m.Kind)))
@@ -196,26 +191,12 @@ func (d *Data) owedParts(s *metadata.State, m *metadata.Move) (parts []coordinat
 	return parts
 }
 
-// spreadBackdated gives the staying replicas the rows with old timestamps that only a leaving replica had. Only that replica knows when the
-// rows have arrived. So after a loss of tombstones, this node could not tell them from deleted rows if no other replica had them. The move
-// must not depend on the staying replicas, so a failure is only recorded.
-func (d *Data) spreadBackdated(ctx context.Context, pieces []*piece) (err error) {
-	sweep := &coordinator.Sweep{Window: d.Window}
-	for _, p := range pieces {
-		if p.backdated && len(p.staying) > 0 {
-			sweep.Parts = append(sweep.Parts, coordinator.Part{Table: p.table, Range: p.ranges, Among: d.Coordinator.PullFrom(p.staying)})
-		}
+// learnMarks follows the copy, because a source may purge tombstones until then, and may leave the cluster afterwards.
+func (d *Data) learnMarks(ctx context.Context, sources []*ring.Node) error {
+	if d.Learner == nil {
+		return nil
 	}
-	failed := d.Coordinator.Sweep(ctx, sweep)
-	if failed != nil && ctx.Err() == nil {
-		d.Log.Warn("Some imported or backdated rows may be only on this node: run nodetool repair after the move", slog.Any("reason", failed))
-	}
-	for _, p := range pieces {
-		if p.backdated && (failed != nil || len(p.staying) == 0) {
-			err = errors.Join(err, d.Learner().NoteUntraced(p.table))
-		}
-	}
-	return err
+	return forEach(ctx, sources, d.atOnce(), func(n *ring.Node) error { return d.Learner().LearnMarks(ctx, n) })
 }
 
 // noteGaps records the ranges that were copied while a needed replica was down. This node does not serve those ranges until that replica
@@ -249,8 +230,6 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 				continue
 			}
 			var asked []*ring.Node
-			leaving := x.Losers()
-			staying := sliceutil.Filter(x.Old, func(n *ring.Node) bool { return !ring.Has(leaving, n.ID) && d.usable(s, n) })
 			for _, t := range tables {
 				if t.Keyspace != keyspace {
 					continue
@@ -265,7 +244,7 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 					d.Log.Warn("No replica of a range is left, so it starts empty unless a former replica owes its rows", slog.String("keyspace", keyspace), slog.String("end", d.Partitioner.Format(x.End)))
 					break
 				}
-				pieces = append(pieces, &piece{table: t, ranges: x.Range, sources: sources, partial: partial, leaving: leaving, staying: staying})
+				pieces = append(pieces, &piece{table: t, ranges: x.Range, sources: sources, partial: partial})
 				for _, n := range sources {
 					if n.ID == d.Self || ring.Has(asked, n.ID) {
 						continue
@@ -279,7 +258,7 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 			}
 		}
 	}
-	return pieces, d.inherit(ctx, legacies, pieces)
+	return pieces, d.inherit(ctx, legacies)
 }
 
 // legacy names one source node and some ranges of a keyspace. Besides the rows, this node must copy two things from that source: the
@@ -294,13 +273,15 @@ type legacy struct {
 // at once.
 const answerBytes, maxInheriting = 1 << 20, 32
 
+func (d *Data) atOnce() int { return int(min(d.Window/answerBytes, maxInheriting)) }
+
 // inherit copies two things from the source nodes: first their records of truncations, drops and repairs, and then their Paxos state. The
 // records are needed to recognize rows in the Paxos state that have since been truncated or purged.
 //
 // One request covers many ranges. If there are few sources, each gets several requests at once, so that a large Paxos state uses the full
 // bandwidth.
-func (d *Data) inherit(ctx context.Context, legacies []*legacy, pieces []*piece) error {
-	atOnce := int(min(d.Window/answerBytes, maxInheriting))
+func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
+	atOnce := d.atOnce()
 	var sources []*ring.Node
 	var parts []legacy
 	for _, l := range legacies {
@@ -323,9 +304,6 @@ func (d *Data) inherit(ctx context.Context, legacies []*legacy, pieces []*piece)
 			return err
 		}); err != nil {
 			return err
-		}
-		for _, p := range pieces {
-			p.backdated = slices.ContainsFunc(p.leaving, func(n *ring.Node) bool { return learner.HasBackdated(n, p.table, p.ranges) })
 		}
 	}
 	return forEach(ctx, parts, atOnce, func(l legacy) error { return d.Acceptor.Inherit(ctx, d.Coordinator, l.from, l.keyspace, l.ranges) })

@@ -24,13 +24,9 @@ import (
 type Others interface {
 	// Inherit copies the Paxos state that another node has for a range of a keyspace.
 	Inherit(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error
-	// Purged asks another replica up to which time it may have purged the tombstones of a table.
-	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (Purged, error)
-	// Arrivals asks another replica which rows of a table it may be alone with.
-	Arrivals(ctx context.Context, of *ring.Node, t *schema.Table) (Arrivals, error)
 }
 
-// Options connect a Filler to its node. All but Refilled must be set.
+// Options connect a Filler to its node. All must be set.
 type Options struct {
 	Gaps        *Gaps
 	Self        schema.UUID
@@ -43,24 +39,21 @@ type Options struct {
 	// Rejoin updates the node's schema, its ring and its record of truncations. It is called after the node was started from an older copy
 	// of its data folder.
 	Rejoin func(context.Context) error
-	// NeedsConsent reports whether the node must ask an operator before it serves rows of a table that may have been deleted. Such rows are
-	// in an older copy of the data folder if they have no other replica, and in a range whose record of late arrivals is lost.
+	// NeedsConsent reports whether the node must ask an operator before it serves those rows of an older copy of its data folder that have
+	// no other replica.
 	NeedsConsent func(*schema.Table) bool
 	// Others is called once each time the Filler tries to fetch all lost rows. The returned value may cache the other nodes' answers for
 	// that attempt.
 	Others func() Others
-	// ByAge reports whether a table purges tombstones without a repair.
-	ByAge func(*schema.Table) bool
-	// Arrivals returns which rows of a table this node may be alone with.
-	Arrivals func(*schema.Table) Arrivals
-	// Backdated returns the timestamps of a row that do not show that they were written since a time (see backdated.Log.Since).
-	Backdated func(ctx context.Context, micros int64, table schema.UUID, key []byte, r *row.Row) ([]int64, error)
-	// Pruning is called before the Filler removes deleted rows from a table. Such rows survive here because this node has lost their
-	// tombstones, and the other replicas have already purged those tombstones.
-	Pruning func(ctx context.Context, t *schema.Table) error
-	// Refilled is called before a table serves ranges again in which it had lost rows. It may be nil.
-	Refilled func(*schema.Table) error
-	Log      *slog.Logger
+	// Testify asks the other nodes about a table. It fails unless all sources answer.
+	Testify func(ctx context.Context, t *schema.Table, sources []*ring.Node) (Testimony, error)
+	// Snapshot takes the snapshot that precedes a removal of data. Its name begins with SnapshotPrefix.
+	Snapshot func(ctx context.Context, t *schema.Table) error
+	// Refilled is called before a table serves ranges again in which it had lost rows.
+	Refilled func(context.Context, *schema.Table, token.Ranges) error
+	// Abandoned is called before a gap ends in ranges of which this node is no replica, if it may have lost tombstones there.
+	Abandoned func(context.Context, *schema.Table, token.Ranges) error
+	Log       *slog.Logger
 }
 
 // saveEvery is how often the Filler saves its progress while it fetches a large range of lost rows.
@@ -70,16 +63,24 @@ const saveEvery = 10 * time.Second
 // write may be on any one of them. It is safe for concurrent use.
 type Filler struct {
 	opts Options
+	// setbacks is keyed by the id of the gap. Only Run uses it.
+	setbacks map[int]*setback
 
-	mu     sync.Mutex // guards the rest
-	waits  []string
-	idle   chan struct{} // closed at the end of the next pass
-	doubts map[int]doubt // by the id of the gap
+	mu    sync.Mutex // guards the rest
+	waits []string
+	idle  chan struct{} // closed at the end of the next pass
+}
+
+// setback delays the next attempt at a gap after errNotDiscarded.
+type setback struct {
+	pause backoff.Pause
+	until time.Time
+	waits []string
 }
 
 // NewFiller returns a Filler. Call Run.
 func NewFiller(o Options) *Filler {
-	return &Filler{opts: o, idle: make(chan struct{}), doubts: map[int]doubt{}}
+	return &Filler{opts: o, idle: make(chan struct{}), setbacks: map[int]*setback{}}
 }
 
 // Run fetches rows from other replicas whenever this node is found to have lost some, until ctx ends.
@@ -155,6 +156,7 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 	}
 	r := g.load()
 	if r == nil {
+		clear(f.setbacks)
 		return nil
 	}
 	tables := map[schema.UUID]*schema.Table{}
@@ -174,22 +176,25 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 			// removed.
 			continue
 		}
-		t, d := tables[x.Table], f.doubtOf(x)
-		if t != nil && time.Now().Before(d.until) {
-			waits = append(waits, doubtAdvice(t))
-			continue
-		}
-		w := &filling{Options: &f.opts, others: others, gap: x, table: t, verdict: d.verdict, purged: map[schema.UUID]Purged{}, saved: time.Now()}
-		if err := w.run(ctx); err != nil && ctx.Err() == nil {
-			w.waits = append(w.waits, fmt.Sprintf("This node has lost rows, and tries again to fetch them: %v.", err))
-		}
-		w.imports.close()
-		if f.noteDoubt(x, w.doubted); w.doubted {
-			waits = append(waits, doubtAdvice(t))
-		}
-		waits = append(waits, w.waits...)
+		waits = append(waits, f.attempt(ctx, &filling{Options: &f.opts, others: others, gap: x, table: tables[x.Table], saved: time.Now()})...)
 	}
 	return waits
+}
+
+// attempt tries to close one gap, and returns messages about the ranges that have to wait.
+func (f *Filler) attempt(ctx context.Context, w *filling) []string {
+	s := cmp.Or(f.setbacks[w.gap.id], &setback{pause: backoff.Pause{First: time.Second, Most: 10 * time.Minute}})
+	if w.table != nil && w.gap.Discards && time.Now().Before(s.until) {
+		return s.waits
+	}
+	err := w.run(ctx)
+	if err != nil && ctx.Err() == nil {
+		w.waits = append(w.waits, fmt.Sprintf("This node has lost rows, and tries again to fetch them: %v.", err))
+	}
+	if errors.Is(err, errNotDiscarded) {
+		s.until, s.waits, f.setbacks[w.gap.id] = time.Now().Add(s.pause.Next()), w.waits, s
+	}
+	return w.waits
 }
 
 // This method turns a loss that affects all tables into a separate Gap for each table. If the node was started from an older copy of its
@@ -214,7 +219,7 @@ func (f *Filler) spell(ctx context.Context) error {
 		for _, t := range f.opts.Engine.Tables() {
 			if hasCopies(t) {
 				held := r.All == OldCopy && f.opts.NeedsConsent(t)
-				r.Gaps = append(r.Gaps, Gap{Table: t.ID, Ranges: g.Everything(), Since: r.Since, Held: held, OldCopy: held})
+				r.Gaps = append(r.Gaps, Gap{Table: t.ID, Ranges: g.Everything(), Since: r.Since, Held: held, OldCopy: held, Discards: r.Discards})
 			}
 		}
 		r.All, r.Since = "", 0
@@ -228,17 +233,8 @@ type filling struct {
 	gap    Gap
 	table  *schema.Table // nil if it was dropped
 	waits  []string
-	// These are the source replicas that have lost rows themselves.
-	lacking []*ring.Node
-	purged  map[schema.UUID]Purged // by node
-	imports *imports               // nil until it is needed
-	// doubted is set if a range stays closed because of errDoubt.
-	doubted bool
-	verdict verdict
-	// removals counts the batches of deleted rows that were removed here because no replica has their tombstones any more.
-	removals int
-	done     []token.Range
-	saved    time.Time
+	done   []token.Range
+	saved  time.Time
 }
 
 func (w *filling) run(ctx context.Context) error {
@@ -251,36 +247,33 @@ func (w *filling) run(ctx context.Context) error {
 	}
 	if p == nil || p.Strategy.Kind == ring.Local {
 		w.done = w.gap.Ranges
-		return w.save()
+		return w.save(ctx)
 	}
-	w.done = w.gap.Ranges.Without(w.own(p))
-	// In these ranges, stale rows can be removed only after a wait. The ranges are finished together, so that one wait serves them all.
-	var unfinished []halfPruned
+	// The suspicious ranges are finished together, so that each SSTable is rewritten only once.
+	var suspicious []fetched
 	err := w.each(p, func(r token.Range, sources []*ring.Node) error {
 		if len(sources) == 0 && w.gap.Held {
 			w.waits = append(w.waits, w.heldAdvice())
 			return nil
 		}
-		finish, err := w.fetch(ctx, r, sources)
-		switch {
-		case errors.Is(err, errDoubt):
-			w.doubted = true
-			return nil
-		case err != nil:
+		x, err := w.fetch(ctx, r, sources)
+		if err != nil {
 			return err
-		case finish == nil:
-			return w.filled(r)
 		}
-		unfinished = append(unfinished, halfPruned{r, sources, finish})
+		if !x.suspicious() {
+			return w.filled(ctx, r)
+		}
+		suspicious = append(suspicious, x)
 		return nil
 	})
-	if err == nil {
-		err = w.finishPruning(ctx, unfinished)
+	if err == nil && len(suspicious) > 0 {
+		err = w.settle(ctx, suspicious)
 	}
+	err = errors.Join(err, w.abandon(ctx, w.gap.Ranges.Without(w.own(p))))
 	if err != nil {
 		err = fmt.Errorf("%s.%s: %w", w.table.Keyspace, w.table.Name, err)
 	}
-	return errors.Join(err, w.save())
+	return errors.Join(err, w.save(ctx))
 }
 
 // heldAdvice tells the operator how to end the refusal of reads in a range that has no other replica.
@@ -294,60 +287,21 @@ func (w *filling) heldAdvice() string {
 		"nodetool scrub %[1]s %[2]s gives them up.", w.table.Keyspace, w.table.Name)
 }
 
-// This type describes a range with rows that only this node has. The timestamps of those rows do not show whether they are new writes or
-// deleted leftovers. The function "finish" comes from Coordinator.Prune, and completes the removal of the leftovers.
-type halfPruned struct {
-	token.Range
-	sources []*ring.Node
-	finish  func() error
-}
-
-// finishPruning completes the removal of stale rows in some ranges. The removal writes tombstones with high timestamps, which would hide
-// later writes on this node. So finishPruning runs a compaction that purges those tombstones. It then fetches the ranges again, to recover
-// any writes that the tombstones have hidden meanwhile.
-func (w *filling) finishPruning(ctx context.Context, list []halfPruned) error {
-	var pruned, closed []token.Range
-	for _, d := range list {
-		before := w.removals
-		if err := d.finish(); errors.Is(err, errDoubt) {
-			w.doubted, closed = true, append(closed, d.Range)
-		} else if err != nil {
-			return err
-		}
-		if w.removals > before {
-			pruned = append(pruned, d.Range)
-		}
-	}
-	if m := w.Engine.Compactions(); m != nil && len(pruned) > 0 {
-		if err := w.Engine.Flush(ctx, w.table.ID); err != nil {
-			return err
-		}
-		if err := m.Range(ctx, w.table.ID, pruned); err != nil {
+// abandon ends the gap in ranges of which this node is no replica.
+func (w *filling) abandon(ctx context.Context, ranges token.Ranges) error {
+	if w.gap.LostTombstones() {
+		if err := w.Abandoned(ctx, w.table, ranges); err != nil {
 			return err
 		}
 	}
-	for _, d := range list {
-		if slices.Contains(pruned, d.Range) {
-			// A source that has lost tombstones too would send the removed rows again.
-			intact := slices.DeleteFunc(slices.Clone(d.sources), func(n *ring.Node) bool { return ring.Has(w.lacking, n.ID) })
-			if err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(d.Range), intact, nil); err != nil {
-				return err
-			}
-		}
-		if slices.Contains(closed, d.Range) {
-			continue
-		}
-		if err := w.filled(d.Range); err != nil {
-			return err
-		}
-	}
+	w.done = append(w.done, ranges...)
 	return nil
 }
 
 // This method records that a range has all its rows again. It also saves the progress if the last save is older than saveEvery.
-func (w *filling) filled(r token.Range) error {
+func (w *filling) filled(ctx context.Context, r token.Range) error {
 	if w.done = append(w.done, r); time.Since(w.saved) > saveEvery {
-		return w.save()
+		return w.save(ctx)
 	}
 	return nil
 }
@@ -376,19 +330,19 @@ func (w *filling) each(p *ring.Placement, f func(r token.Range, sources []*ring.
 }
 
 // save syncs the fetched rows to disk, and then removes the finished ranges from the record of lost rows.
-func (w *filling) save() error {
+func (w *filling) save(ctx context.Context) error {
 	if len(w.done) == 0 {
 		return nil
 	}
-	if w.table != nil && w.Refilled != nil {
-		if err := w.Refilled(w.table); err != nil {
+	done := token.Union(w.Gaps.by, w.done...)
+	if w.table != nil {
+		if err := w.Refilled(ctx, w.table, done); err != nil {
 			return err
 		}
 	}
 	if err := w.Engine.Sync(); err != nil {
 		return err
 	}
-	done := token.Union(w.Gaps.by, w.done...)
 	w.done, w.saved = nil, time.Now()
 	return w.Gaps.close(func(x *Gap) bool { return x.id == w.gap.id }, done)
 }
@@ -419,23 +373,24 @@ func (w *filling) paxos(ctx context.Context) error {
 		open = token.Union(w.Gaps.by, append(open, left...)...)
 	}
 	w.done = w.gap.Ranges.Without(open)
-	return w.save()
+	return w.save(ctx)
 }
 
-// fetch copies a range of the table from the sources, and then removes stale rows. A source that has lost rows itself is asked for
-// whatever it has, because two such replicas would otherwise wait for each other. If the result "finish" is not nil, the caller must call
-// it to complete the removal: see Coordinator.Prune.
-func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
-	for len(sources) > 0 {
-		err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(r), sources, w.lacking)
-		if err == nil {
-			return w.prune(ctx, r, sources)
-		}
-		e, ok := errors.AsType[*coordinator.ReplicaError](err)
-		if !ok || !coordinator.IsLacking(err) || ring.Has(w.lacking, e.Node.ID) {
-			return nil, err
-		}
-		w.lacking = append(w.lacking, e.Node)
+// fetch merges a range of the sources into the table. A source that has lost rows itself is asked for whatever it has, because two such
+// replicas would otherwise wait for each other.
+func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node) (fetched, error) {
+	x := fetched{Range: r, sources: sources, facts: facts{lostTombstones: w.gap.LostTombstones()}}
+	if len(sources) == 0 { // all rows are on this node alone
+		x.surplus, x.oldest = true, row.NoTimestamp
+		return x, nil
 	}
-	return nil, nil
+	for lacking := []*ring.Node(nil); ; {
+		surplus, err := w.Coordinator.Refill(ctx, w.table, request.Between(r), sources, lacking)
+		e, ok := errors.AsType[*coordinator.ReplicaError](err)
+		if !ok || !coordinator.IsLacking(err) || ring.Has(lacking, e.Node.ID) {
+			x.surplus, x.oldest, x.secondLoss = surplus.Any, surplus.Oldest, len(lacking) > 0
+			return x, err
+		}
+		lacking = append(lacking, e.Node)
+	}
 }

@@ -32,12 +32,11 @@ import (
 
 // site has replicas of a whole table in a synctest bubble. The first one has lost rows.
 type site struct {
-	t       *testing.T
-	table   *schema.Table
-	members []*member
-	options refill.Options
-	// purged is the time, in Unix seconds, before which the other replicas may have purged tombstones.
-	purged int64
+	t         *testing.T
+	table     *schema.Table
+	members   []*member
+	options   refill.Options
+	testimony refill.Testimony
 }
 
 type member struct {
@@ -72,7 +71,7 @@ func newSite(t *testing.T, replicas int) *site {
 	for i, n := range nodes {
 		m := &member{Node: n, handlers: map[messaging.Verb]messaging.Handler{}}
 		m.gaps, _ = refill.Open(nil, "", by)
-		m.engine, err = storage.Open("", storage.Options{FS: vfs.NewMem()})
+		m.engine, err = storage.Open("data", storage.Options{FS: vfs.NewMem(), SegmentSize: 64 << 10})
 		s.must(err)
 		t.Cleanup(func() { s.must(m.engine.Close()) })
 		_, err = m.engine.Replay(schema.SnapshotOf(s.table))
@@ -92,15 +91,16 @@ func newSite(t *testing.T, replicas int) *site {
 				Gaps: m.gaps, Self: n.ID, Engine: m.engine, Placement: placement, Log: slog.New(slog.DiscardHandler),
 				Coordinator: coordinator.New(coordinator.Options{Self: n, Replica: r, Net: s, Clock: s, Token: by.Token, Placement: placement, Micros: micros}),
 				Alive:       s.Alive, Lost: func(n *ring.Node) bool { return s.members[n.ID[0]].lost.Load() },
-				Others: func() refill.Others { return s }, Pruning: func(context.Context, *schema.Table) error { return nil },
-				Backdated:    func(context.Context, int64, schema.UUID, []byte, *row.Row) ([]int64, error) { return nil, nil },
-				ByAge:        func(*schema.Table) bool { return false },
-				NeedsConsent: func(t *schema.Table) bool { return t == s.table }, Arrivals: func(*schema.Table) refill.Arrivals { return refill.Arrivals{} },
+				Others: func() refill.Others { return s }, Snapshot: func(context.Context, *schema.Table) error { return nil },
+				Testify:      func(context.Context, *schema.Table, []*ring.Node) (refill.Testimony, error) { return s.testimony, nil },
+				NeedsConsent: func(t *schema.Table) bool { return t == s.table }, Refilled: ignore, Abandoned: ignore,
 			}
 		}
 	}
 	return s
 }
+
+func ignore(context.Context, *schema.Table, token.Ranges) error { return nil }
 
 func (s *site) must(err error) {
 	s.t.Helper()
@@ -123,14 +123,6 @@ func (s *site) Call(to netip.AddrPort, m messaging.Message, done func([]byte, er
 }
 
 func (s *site) Inherit(context.Context, *ring.Node, string, token.Range) error { return nil }
-
-func (s *site) Purged(context.Context, *ring.Node, *schema.Table) (refill.Purged, error) {
-	return func(token.Token) (int64, int64) { return s.purged, s.purged * 1000 }, nil
-}
-
-func (s *site) Arrivals(context.Context, *ring.Node, *schema.Table) (refill.Arrivals, error) {
-	return refill.Arrivals{}, nil
-}
 
 // put writes a partition on some replicas, at a time in Unix seconds.
 func (s *site) put(k uint32, at int64, replicas ...int) {
@@ -215,43 +207,76 @@ func TestSourceWithGap(t *testing.T) {
 	})
 }
 
-// TestPurgedRowsGo checks that an old row which the others lack is removed, but only if its tombstone may have been lost.
-func TestPurgedRowsGo(t *testing.T) {
-	for since, want := range map[int64][]uint32{150: {2, 3}, 250: {1, 2, 3}} {
-		synctest.Test(t, func(t *testing.T) {
-			s := newSite(t, 3)
-			s.purged = 200
-			s.put(1, 100, 0)
-			s.put(2, 100, 0, 1)
-			s.put(3, 300, 0)
-			s.lose(0, refill.Gap{Since: since})
-			s.expect(s.fill(), "", want...)
+// withSurplus returns a site whose first replica is alone with the key 1, which lies at the mark, and with the key 3, which lies above it.
+func withSurplus(t *testing.T) *site {
+	s := newSite(t, 3)
+	s.testimony.Mark = 200e6
+	s.put(1, 200, 0)
+	s.put(2, 100, 0, 1)
+	s.put(3, 201, 0)
+	return s
+}
+
+// TestNothingGoesWithoutEvidence takes away one condition of a removal at a time.
+func TestNothingGoesWithoutEvidence(t *testing.T) {
+	for name, change := range map[string]func(*site, *refill.Gap){
+		"no tombstone is lost":   func(_ *site, x *refill.Gap) { x.Since = row.NoLocal },
+		"an older version's gap": func(_ *site, x *refill.Gap) { x.Discards = false },
+		"nothing was purged":     func(s *site, _ *refill.Gap) { s.testimony.Mark = row.NoTimestamp },
+		"the rows are newer":     func(s *site, _ *refill.Gap) { s.testimony.Mark-- },
+		"another replica has it": func(s *site, _ *refill.Gap) { s.put(1, 200, 2) },
+		"a second loss":          func(s *site, _ *refill.Gap) { s.lose(2, refill.Gap{}) },
+		"a restored replica":     func(s *site, _ *refill.Gap) { s.testimony.Incomplete = s.options.Gaps.Everything() },
+		"no other replica":       func(s *site, _ *refill.Gap) { s.options.Lost = func(*ring.Node) bool { return true } },
+		"an import meanwhile": func(s *site, _ *refill.Gap) {
+			s.options.Testify = func(context.Context, *schema.Table, []*ring.Node) (refill.Testimony, error) {
+				return s.testimony, s.options.Gaps.Spare(s.table.ID)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, x := withSurplus(t), refill.Gap{Discards: true}
+				s.options.Snapshot = func(context.Context, *schema.Table) error {
+					t.Error("the node takes a snapshot")
+					return nil
+				}
+				change(s, &x)
+				s.lose(0, x)
+				s.expect(s.fill(), "", 1, 2, 3)
+			})
 		})
 	}
 }
 
-// TestTimelessRowsGo has a purged row whose timestamp is no time. It must be told from a write that is on its way to the
-// other replicas. If a second replica may have lost it, the operator decides. A row from after the repair stays in any case.
-func TestTimelessRowsGo(t *testing.T) {
-	for lost, want := range map[bool][]uint32{false: {2, 3}, true: {1, 2, 3}} {
-		synctest.Test(t, func(t *testing.T) {
-			s := newSite(t, 3)
-			s.purged = 200
-			s.put(1, 5e12, 0)
-			s.put(2, 3e12, 0)
-			s.put(3, 300, 0)
-			if s.lose(0, refill.Gap{}); lost {
-				s.lose(2, refill.Gap{})
+// TestNothingGoesWithoutSnapshot lets the snapshot fail for a while.
+func TestNothingGoesWithoutSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, attempts := withSurplus(t), 0
+		s.options.Snapshot = func(context.Context, *schema.Table) error {
+			if attempts++; attempts <= 6 {
+				return errors.New("no links")
 			}
-			f := s.fill()
-			time.Sleep(time.Second)
-			if s.put(2, 3e12, 1); lost {
-				s.expect(f, "--keep-doubtful", want...)
-				f.Settle(s.table.ID, true)
-			}
-			s.expect(f, "", want...)
-		})
-	}
+			return nil
+		}
+		s.lose(0, refill.Gap{Discards: true})
+		f := s.fill()
+		s.expect(f, "no links", 1, 2, 3)
+		s.expect(f, "", 2, 3)
+	})
+}
+
+// TestWriteInFlightReturns has an old row reach a second replica only after the first one has removed it.
+func TestWriteInFlightReturns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withSurplus(t)
+		s.put(4, 100, 0)
+		s.lose(0, refill.Gap{Discards: true})
+		f := s.fill()
+		time.Sleep(time.Second)
+		s.put(4, 100, 1)
+		s.expect(f, "", 2, 3, 4)
+	})
 }
 
 func TestHeldGapOfOnlyReplica(t *testing.T) {

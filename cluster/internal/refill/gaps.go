@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -58,17 +59,24 @@ type Gap struct {
 	Held bool `json:"held,omitempty"`
 	// OldCopy is set if the gap is held because the node's folder is an older copy. The node may then have rows that were deleted since.
 	OldCopy bool `json:"old_copy,omitempty"`
+	// Discards allows the node to remove data that may have been deleted. It is false if an older version has recorded the gap, and after
+	// a call of Spare.
+	Discards bool `json:"discards,omitempty"`
 
 	id int
 }
 
+// LostTombstones reports whether the lost data may have had a tombstone, or a cell that expires.
+func (x *Gap) LostTombstones() bool { return x.Since < row.NoLocal }
+
 // record is the state of Gaps at one moment.
 type record struct {
 	// All is set if every table may have lost rows, and gives the cause. Once the Filler knows which tables exist, it clears All and adds
-	// one Gap for each table. The field Since applies to all those Gaps.
-	All   Cause `json:"all,omitempty"`
-	Since int64 `json:"since,omitempty"`
-	Gaps  []Gap `json:"gaps"`
+	// one Gap for each table. The fields Since and Discards apply to all those Gaps.
+	All      Cause `json:"all,omitempty"`
+	Since    int64 `json:"since,omitempty"`
+	Discards bool  `json:"discards,omitempty"`
+	Gaps     []Gap `json:"gaps"`
 
 	byTable map[schema.UUID]token.Ranges
 }
@@ -105,7 +113,7 @@ func Open(fsys vfs.FS, dir string, by token.Partitioner) (*Gaps, error) {
 	r := new(record)
 	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, r) != nil {
 		// The list is damaged or missing, so assume the worst loss that it could have recorded.
-		r = &record{All: OldCopy}
+		r = &record{All: OldCopy, Discards: true}
 	}
 	g.publish(r)
 	return g, nil
@@ -120,13 +128,34 @@ func (g *Gaps) Lose(gaps ...Gap) error {
 // a time at which the node still had its commit log.
 func (g *Gaps) LoseAll(why Cause, lastRan time.Time) error {
 	return g.change(func(r *record) {
-		switch {
+		switch r.Discards = r.Discards || r.All == ""; {
 		case why == OldCopy, why == LostDisk && r.All != OldCopy:
 			r.All, r.Since = why, 0
 		case r.All == "":
 			r.All, r.Since = why, max(lastRan.Add(-unflushed).Unix(), 0)
 		}
 	})
+}
+
+// Spare keeps the open gaps of some tables from removing data, because an operator wants the rows that the tables have now. A loss of all
+// tables that is not yet divided by table is spared as a whole.
+func (g *Gaps) Spare(tables ...schema.UUID) error {
+	spared := func(x Gap) bool { return x.Discards && slices.Contains(tables, x.Table) }
+	if r := g.load(); r == nil || !r.Discards && !slices.ContainsFunc(r.Gaps, spared) {
+		return nil
+	}
+	return g.change(func(r *record) {
+		r.Discards = false
+		for i, x := range r.Gaps {
+			r.Gaps[i].Discards = x.Discards && !spared(x)
+		}
+	})
+}
+
+// discards returns the current value of Gap.Discards for the gap with an id.
+func (g *Gaps) discards(id int) bool {
+	r := g.load()
+	return r != nil && slices.ContainsFunc(r.Gaps, func(x Gap) bool { return x.id == id && x.Discards })
 }
 
 // GiveUp accepts that the lost rows of a table in some ranges are gone for good, and stops marking those ranges as incomplete.
@@ -222,7 +251,7 @@ func (g *Gaps) change(edit func(*record)) error {
 	defer g.mu.Unlock()
 	var r record
 	if old := g.now.Load(); old != nil {
-		r = record{All: old.All, Since: old.Since, Gaps: slices.Clone(old.Gaps)}
+		r = record{All: old.All, Since: old.Since, Discards: old.Discards, Gaps: slices.Clone(old.Gaps)}
 	}
 	edit(&r)
 	r.Gaps = slices.DeleteFunc(r.Gaps, func(x Gap) bool { return len(x.Ranges) == 0 })

@@ -51,6 +51,10 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 		return
 	}
 	age := max(e.Count()/1000-made, 0)
+	if slices.ContainsFunc(ms, func(m request.Mutation) bool { return outlived(m, age) }) {
+		report := done
+		done = func(b []byte, err error) { report(b, cmp.Or(err, hint.ErrExpired)) }
+	}
 	if ms = r.sift(ms, made, age); len(ms) == 0 {
 		end(nil)
 		return
@@ -114,8 +118,12 @@ func (r *Replica) decodeHint(body hint.Body) (head int64, ms []request.Mutation,
 // The parameters "made" and "age" are the hint's creation time and age, in milliseconds. Source: org.apache.cassandra.hints.Hint.apply.
 func (r *Replica) sift(ms []request.Mutation, made, age int64) []request.Mutation {
 	return slices.DeleteFunc(ms, func(m request.Mutation) bool {
-		return age >= int64(m.Table.Options.GCGraceSeconds)*1000 || made <= r.opts.TruncatedAt(m.Table.ID)
+		return outlived(m, age) || made <= r.opts.TruncatedAt(m.Table.ID)
 	})
+}
+
+func outlived(m request.Mutation, age int64) bool {
+	return age >= int64(m.Table.Options.GCGraceSeconds)*1000
 }
 
 // takeHint applies a hint from which the sender has already removed the outdated mutations.
@@ -152,9 +160,6 @@ func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 		return nil
 	}
 	if p := r.opts.Placement(ms[0].Table); p == nil || ring.Has(p.Writers(ms[0].Token), r.opts.Host) {
-		if r.opts.Hinted != nil {
-			r.opts.Hinted(ms)
-		}
 		return r.ApplyDecided(stuck.Hint, ms)
 	}
 	// This node is no longer a replica of the partition. It stores the hint as a batch, which is replayed to the current replicas and

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -69,10 +68,6 @@ type Options struct {
 	Gaps *refill.Gaps
 	// Stuck records the writes that can no longer be taken back, but cannot be applied either. It may be nil.
 	Stuck *stuck.List
-	// Lone is called before a write is applied that its coordinator may acknowledge without a second replica, and Hinted before a hint is
-	// applied. Both may be nil.
-	Lone   func(coordinator netip.AddrPort, ms []request.Mutation)
-	Hinted func([]request.Mutation)
 	// Transactions holds the further options for the transaction voter. The options that the voter shares with the replica are filled in
 	// by New.
 	Transactions transaction.Options

@@ -130,10 +130,6 @@ func (r *Replica) Serve(p Peers) {
 				return nil, err
 			}
 			step.Read = func() ([]byte, error) { return answer(q, step.Change, unpaced) }
-			if v == messaging.PaxosCommit && !q.NotLone {
-				ms, _ := r.decode(step.Change) // the commit itself handles a bad change
-				r.watch(q, ms, "")
-			}
 			reply, err := r.Paxos(v, step)
 			if err != nil || v == messaging.PaxosCommit {
 				return nil, err
@@ -168,7 +164,6 @@ func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 				p.Spawn(func() { reply(nil, cmp.Or(r.write(q, ms, kind), p.current(q))) })
 				return
 			}
-			r.watch(q, ms, kind)
 			commit, err := r.begin(ms, kind)
 			if err = cmp.Or(err, p.current(q)); err != nil || commit.Done() {
 				reply(nil, err)
@@ -189,15 +184,7 @@ func (r *Replica) begin(ms []request.Mutation, kind stuck.Kind) (commit storage.
 	return commit, reasoned(err)
 }
 
-// watch passes a new write to Options.Lone, unless its coordinator has said that it is not lone.
-func (r *Replica) watch(q *messaging.Request, ms []request.Mutation, kind stuck.Kind) {
-	if !q.NotLone && kind == "" && r.opts.Lone != nil {
-		r.opts.Lone(q.From, ms)
-	}
-}
-
 func (r *Replica) write(q *messaging.Request, ms []request.Mutation, kind stuck.Kind) error {
-	r.watch(q, ms, kind)
 	if kind = kindOf(ms, kind); kind != "" {
 		return reasoned(r.noting(q).ApplyDecided(kind, ms))
 	}

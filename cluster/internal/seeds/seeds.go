@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -63,6 +64,8 @@ type List struct {
 	lookup Lookup
 	log    *slog.Logger
 	failed sync.Map // the names whose last look-up failed
+	// named holds the result of Named.
+	named atomic.Value
 
 	mu    sync.Mutex // guards the rest, and is held during look-ups
 	seeds []Seed
@@ -105,6 +108,12 @@ func (l *List) HasNames() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.ContainsFunc(l.seeds, func(s Seed) bool { return s.isName() && s.Host != "localhost" })
+}
+
+// Named returns the last known addresses of the seeds that are given as host names, or nil before the first look-up. It does not wait.
+func (l *List) Named() []netip.AddrPort {
+	named, _ := l.named.Load().([]netip.AddrPort)
+	return named
 }
 
 // Resolve looks up all seeds, and returns their addresses in order. A name that has no address gives a zero value.
@@ -161,6 +170,13 @@ func (l *List) resolveLocked(ctx context.Context, indexes []int) []netip.AddrPor
 		wg.Go(func() { l.found[i] = l.addresses(ctx, l.seeds[i]) })
 	}
 	wg.Wait()
+	named := []netip.AddrPort{}
+	for i, s := range l.seeds {
+		if s.isName() {
+			named = append(named, l.found[i]...)
+		}
+	}
+	l.named.Store(named)
 	return slices.Concat(l.found...)
 }
 

@@ -41,8 +41,9 @@ type Log struct {
 	// mu is held while a change is made in memory (Log.known or Log.repairs) and written to system.local. So the changes reach both places
 	// in the same order.
 	mu longlock.Disk
-	// addingMissed is held while the missed writes of a table are read, extended and stored.
-	addingMissed longlock.Disk
+	// loading is held during Load and NotePurge, and guards the flag "loaded".
+	loading longlock.Disk
+	loaded  bool
 	// This pointer holds all records except the repairs.
 	known atomic.Pointer[Records]
 	// This ledger holds the time at which each range was repaired. It differs from the repair scheduler's ledger in two ways. Its entries
@@ -78,18 +79,10 @@ func (g *Log) stored(ctx context.Context) (Records, error) {
 	return all, it.Err()
 }
 
-// BeforeImport returns the time of a table's last import, and whether any replica may have purged tombstones of the table. It also works
-// before Load, because a node imports SSTables while it starts.
-func (g *Log) BeforeImport(ctx context.Context, t *schema.Table) (last int64, purges bool, err error) {
-	all, err := g.stored(ctx)
-	if err != nil {
-		return 0, false, err
-	}
-	return all.Millis(Imported, t.ID), all[repaired].Has(t.ID) || g.repairedBefore(t, time.Time{}, 0) > 0, nil
-}
-
 // Load takes over the records of the node's previous run.
 func (g *Log) Load(ctx context.Context) error {
+	g.loading.Lock()
+	defer g.loading.Unlock()
 	all, err := g.stored(ctx)
 	if err != nil {
 		return err
@@ -105,7 +98,7 @@ func (g *Log) Load(ctx context.Context) error {
 		}
 	}
 	delete(all, repaired)
-	g.started = g.Mark()
+	g.started, g.loaded = g.Mark(), true
 	g.known.Store(&all)
 	g.forgetOldDrops()
 	return nil
@@ -261,9 +254,6 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error 
 	return g.store(repaired, table, b)
 }
 
-// PurgesByAge reports whether a table's tombstones are purged without a repair.
-func (g *Log) PurgesByAge(t *schema.Table) bool { return g.ByTime || t.Options.GCGraceSeconds == 0 }
-
 // repairedBefore returns a cutoff time in Unix seconds, given the time of a token's last repair. The token's tombstones may have been
 // purged if they are older than the cutoff. Every write from before the cutoff has reached all replicas, or is no longer expected to reach
 // them.
@@ -272,7 +262,7 @@ func (g *Log) PurgesByAge(t *schema.Table) bool { return g.ByTime || t.Options.G
 // gc_grace_seconds if it is longer.
 func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Duration) int64 {
 	at := max(repaired.Add(-autorepair.Slack(t)).Unix(), 0)
-	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.PurgesByAge(t) {
+	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.ByTime || grace == 0 {
 		at = max(at, g.Clock.Trusted().Add(-max(grace, least)).Unix())
 	}
 	return at

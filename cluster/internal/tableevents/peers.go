@@ -31,7 +31,7 @@ func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Nod
 
 // Learn copies truncations and drops from another node's records. It copies only the events that happened before this node joined, and of
 // which this node therefore has no record. No copied event gets a later time than this node's first start, whatever the other node's clock
-// said.
+// said. Learn also raises the purge marks of this node to those of the other node.
 func (g *Log) Learn(theirs Records) (err error) {
 	first := min(cmp.Or(g.Records().Millis(TruncationBegun, schema.UUID{}), g.started), g.started)
 	// Otherwise the nodes would keep teaching each other the records that they have forgotten.
@@ -46,6 +46,11 @@ func (g *Log) Learn(theirs Records) (err error) {
 	for id := range theirs[TruncationCompleted].Keys() {
 		if at := theirs.Moment(TruncationCompleted, id); at.after(g.Records().Moment(TruncationCompleted, id)) && !outdated(TruncationCompleted, id) {
 			err = errors.Join(err, g.NoteMoment(TruncationCompleted, at, id))
+		}
+	}
+	for id := range theirs[purgeMark].Keys() {
+		if g.Exists(id) {
+			err = errors.Join(err, g.raiseMark(id, theirs.PurgeMark(id)))
 		}
 	}
 	for id := range theirs[repaired].Keys() {
@@ -110,22 +115,4 @@ func (g *Log) Inherit(theirs Records, table schema.UUID, ranges token.Ranges) er
 		return nil
 	}
 	return g.NoteRepairs(table, list...)
-}
-
-// inFlight is how long a write may be on one replica and not yet on the others.
-const inFlight = 2 * time.Second
-
-// PurgedOn uses another node's records to find out which of a table's tombstones that node may have purged. The result is a refill.Purged.
-func (g *Log) PurgedOn(theirs Records, t *schema.Table) func(token.Token) (before, repaired int64) {
-	repairs, bare := theirs.ledger(t.ID), theirs.Millis(JoinedBare, schema.UUID{})
-	if len(repairs.Repairs(t.ID)) == 0 && g.repairedBefore(t, time.Time{}, inFlight) == 0 {
-		return nil
-	}
-	return func(at token.Token) (int64, int64) {
-		last := repairs.At(t.ID, at)
-		if bare > max(last.UnixMilli(), 0) { // a node that has joined without data lacks rows that nobody has deleted
-			return 0, 0
-		}
-		return g.repairedBefore(t, last, inFlight), last.UnixMilli()
-	}
 }

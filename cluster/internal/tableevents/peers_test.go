@@ -2,9 +2,11 @@ package tableevents
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -74,18 +76,16 @@ func TestLearnFromFastClock(t *testing.T) {
 	}
 }
 
-// TestPurgedOn checks that a node's lack of a row proves a deletion only in the ranges that it has repaired since it joined.
-func TestPurgedOn(t *testing.T) {
-	g, repairedAt := member(t), today.Add(-day)
-	theirs := withRepair(t, repairedAt)
-	if before, repaired := g.PurgedOn(theirs, table)(inside); before != repairedAt.Add(-slack).Unix() || repaired != repairedAt.UnixMilli() {
-		t.Errorf("the repaired range has the cutoff %d and the repair %d", before, repaired)
+// TestIncompleteAfterBareJoin checks that a node which has joined without data is whole only in the ranges that it has repaired since.
+func TestIncompleteAfterBareJoin(t *testing.T) {
+	g, theirs := member(t), withRepair(t, today.Add(-day))
+	incomplete := func(at token.Token) bool {
+		return slices.ContainsFunc(g.IncompleteOn(theirs, table.ID, false), func(r token.Range) bool { return r.Contains(at) })
 	}
-	if before, _ := g.PurgedOn(theirs, table)(outside); before != 0 {
-		t.Errorf("a range without a repair has the cutoff %d", before)
-	}
-	g.ByTime, theirs[JoinedBare] = true, theirs[JoinedBare].With(schema.UUID{}, string(timeValue(1)))
-	if before, _ := g.PurgedOn(theirs, table)(outside); before != 0 {
-		t.Errorf("a node that has joined without data has the cutoff %d", before)
+	for joined, want := range map[int64][2]bool{0: {false, false}, 1: {false, true}, today.UnixMilli(): {true, true}} {
+		theirs[JoinedBare] = theirs[JoinedBare].With(schema.UUID{}, string(timeValue(joined)))
+		if got := [2]bool{incomplete(inside), incomplete(outside)}; got != want {
+			t.Errorf("after a join at %d, the repaired and the other range are incomplete: %v", joined, got)
+		}
 	}
 }

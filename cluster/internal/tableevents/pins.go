@@ -2,6 +2,7 @@ package tableevents
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -10,6 +11,11 @@ import (
 
 // SavePins implements autorepair.Pins.Save.
 func (g *Log) SavePins(table schema.UUID, pins []*autorepair.Pin) error {
+	if !slices.ContainsFunc(pins, pinsEverything) {
+		if err := g.remove(table, restored); err != nil {
+			return err
+		}
+	}
 	if len(pins) == 0 {
 		return g.remove(table, pinned)
 	}
@@ -20,12 +26,17 @@ func (g *Log) SavePins(table schema.UUID, pins []*autorepair.Pin) error {
 // Pins returns what SavePins has stored, by table id.
 func (g *Log) Pins() map[schema.UUID][]*autorepair.Pin {
 	all := map[schema.UUID][]*autorepair.Pin{}
-	for id, value := range g.Records()[pinned].All() {
-		var pins []*autorepair.Pin
-		if json.Unmarshal([]byte(value), &pins) != nil {
-			pins = []*autorepair.Pin{{From: autorepair.Everything, Ranges: token.Union(g.Partitioner, token.Range{})}}
-		}
-		all[id] = pins
+	for id := range g.Records()[pinned].Keys() {
+		all[id] = g.pinsIn(g.Records(), id)
 	}
 	return all
 }
+
+func (g *Log) pinsIn(f Records, table schema.UUID) (pins []*autorepair.Pin) {
+	if f[pinned].Has(table) && json.Unmarshal([]byte(f[pinned].At(table)), &pins) != nil {
+		return []*autorepair.Pin{{From: autorepair.Everything, Ranges: token.Union(g.Partitioner, token.Range{})}}
+	}
+	return pins
+}
+
+func pinsEverything(p *autorepair.Pin) bool { return p.From == autorepair.Everything }

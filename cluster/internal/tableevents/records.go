@@ -31,8 +31,6 @@ const (
 	Dropped Kind = "dropped"
 	// Imported is the time at which an operator last imported SSTables into the table.
 	Imported Kind = "imported"
-	// ImportUnkept is the time of the last import whose SSTables needed no snapshot.
-	ImportUnkept Kind = "import unkept"
 	// ImportSorted is the time of the latest import that has been cleaned up. The cleanup removes the imported rows that belong to other
 	// nodes.
 	ImportSorted Kind = "import sorted"
@@ -49,18 +47,10 @@ const (
 	// fetching the Paxos ballots of all other nodes. Both records have the zero table id.
 	JoinedBare     Kind = "joined bare"
 	BallotsFetched Kind = "ballots fetched"
-	// RepairOpened is the time at which the last repair of a table began, whether or not it has succeeded.
-	RepairOpened Kind = "repair opened"
-	// Backdated is the time of the last write whose timestamp is older than the table's last repair, or is no time at all.
-	Backdated Kind = "backdated"
-	// Untraced is the time until which imported or backdated rows may have arrived of which this node has no record. The zero table id
-	// stands for all tables.
-	Untraced Kind = "untraced"
-	// missedWrites is the kind that says which writes other replicas have missed, as the JSON of a missed.Spans.
-	missedWrites Kind = "missed writes"
-	// unconfirmed is the kind that says which writes await their coordinator's confirmation, as the JSON of a missed.Spans. In place of a
-	// table id, the record has a hash of the coordinator's address.
-	unconfirmed Kind = "unconfirmed writes"
+	// purgeMark holds a write timestamp in place of a time (see Records.PurgeMark).
+	purgeMark Kind = "purge mark"
+	// restored says by its presence that an operator may have replaced the table's files since its last repair.
+	restored Kind = "restored"
 	// repaired is the kind that holds a table's repairs, as the JSON of a []autorepair.Repaired.
 	repaired Kind = "repaired"
 	// pinned is the kind that says which tombstones of a table wait for a further repair, as the JSON of a []autorepair.Pin.
@@ -155,15 +145,6 @@ func (f Records) repairs(table schema.UUID) (list []autorepair.Repaired) {
 		return nil
 	}
 	return list
-}
-
-// ledger returns the repairs of a table.
-func (f Records) ledger(table schema.UUID) *autorepair.Ledger {
-	l := new(autorepair.Ledger)
-	for _, x := range f.repairs(table) {
-		l.Record(table, x)
-	}
-	return l
 }
 
 func (f Records) add(kind Kind, r *row.Row, column schema.ColumnID, now int64) {

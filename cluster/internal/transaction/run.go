@@ -317,8 +317,8 @@ func (x *run) ask(p *poll, verb messaging.Verb, s step) {
 	p.judge()
 }
 
-// hinter returns the function to call if a replica misses a step. For a commit, that function reports the miss, and stores the
-// writes as hints for another node.
+// hinter returns the function to call if a replica misses a step. For a commit, that function stores the writes as hints for
+// another node.
 func (x *run) hinter(verb messaging.Verb, n *ring.Node, s *step) func() {
 	if verb != messaging.TransactionCommit {
 		return func() {}
@@ -326,10 +326,7 @@ func (x *run) hinter(verb messaging.Verb, n *ring.Node, s *step) func() {
 	made := time.UnixMicro(x.voter.Count())
 	return func() {
 		for _, p := range s.parts {
-			if len(p.change) == 0 {
-				continue
-			}
-			if x.c.Misses().Commit(p.change, n); n.ID != x.voter.Self {
+			if len(p.change) > 0 && n.ID != x.voter.Self {
 				x.c.Hints().Keep(n, p.change, made)
 			}
 		}

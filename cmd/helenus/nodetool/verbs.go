@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -111,7 +112,8 @@ var verbs = joined(offeredVerbs(), tuningVerbs, maintenanceVerbs, authCacheVerbs
 		{names: []string{"-ns", "--no-snapshot"}, help: "Make no snapshot of the tables first"},
 		{names: []string{"-r", "--reinsert-overflowed-ttl"}, absent: "only Cassandra before 3.11.2 wrote such rows: scrub them with Cassandra"},
 		{names: []string{"-s", "--skip-corrupted"}, help: "Skip corrupted partitions even when scrubbing counter tables"},
-		{names: []string{"--keep-doubtful"}, help: "Keep the rows of which nodetool status says that they may have been deleted"},
+		{names: []string{"--keep-doubtful"}, help: "If the node is still fetching lost rows, make it keep those that may have been deleted"},
+		{names: []string{"--dry-run"}, help: "Change nothing, and print what a scrub would give up"},
 	}},
 	admin.UpgradeSSTablesVerb.Name: {
 		summary: "Rewrite sstables (for the requested tables) that are not on the current version (thus upgrading them to said current version)",
@@ -274,9 +276,26 @@ func scrub(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return act(ctx, c, admin.ScrubVerb, admin.RewriteArguments{Names: c.names(), Rewrite: admin.Rewrite{
+	a := admin.RewriteArguments{Names: c.names(), Rewrite: admin.Rewrite{
 		Jobs: int(n), NoValidate: c.has("-n"), NoSnapshot: c.has("-ns"), SkipCorrupted: c.has("-s"), KeepDoubtful: c.has("--keep-doubtful"),
-	}})
+	}}
+	dry, label := c.has("--dry-run"), "Given up"
+	if dry {
+		label = "Would give up"
+	}
+	return show(ctx, c, admin.ScrubVerb, admin.ScrubArguments{RewriteArguments: a, DryRun: dry}, func(r admin.Scrubbed) {
+		if dry && len(r.GivenUp) == 0 {
+			c.printf("A scrub would give up nothing.\n")
+		}
+		for _, g := range r.GivenUp {
+			for _, id := range slices.Sorted(maps.Keys(g.Partitions)) {
+				c.printf("%s in %s.%s: %d unreadable partitions of the SSTable %s\n", label, g.Keyspace, g.Table, g.Partitions[id], id)
+			}
+			for _, x := range g.Ranges {
+				c.printf("%s in %s.%s: the lost rows of the token range %s, which has no other replica\n", label, g.Keyspace, g.Table, x)
+			}
+		}
+	})
 }
 
 func upgrade(ctx context.Context, c *call) error {

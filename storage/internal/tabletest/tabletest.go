@@ -43,7 +43,6 @@ func New(t testing.TB, indexed bool) *Table {
 	x.Must(x.Root.Open(nil))
 	x.Set = table.NewSet(table.Options{
 		Root: x.Root, TTLs: &manifest.TTLs{}, Partitioner: token.Murmur3{}, FlushWriters: 1,
-		FlushFirst:      func(*schema.Table) []schema.UUID { return nil },
 		ColumnIndexSize: func() int64 { return 0 }, Sequence: func() uint64 { return x.seq }, SyncLog: func() error { return nil },
 		Events: table.Events{Opened: func(*table.File, bool) {}, Flushed: func(*table.File) {}, Changed: func(*table.Store) {}, Freed: func() {}, Due: func() {}},
 	})

@@ -225,7 +225,6 @@ var unmeasured = map[string]string{
 	"publishChanges archiver.Run start.go": "they follow the commit log",
 	"health.go":                            "it follows the number of nodes",
 	"saver.Run":                            "it follows the size of the caches",
-	"missed.flushReports":                  "it flushes only system.local",
 	"gossip_compatibility.go leaveWhenRemoved renewHeartbeat logWaits node_peers.go node_engine.go node.go": "they read no table",
 	"transactions.go tick keepPaxosSmall":  "they read only the state of transactions and of Paxos",
 	"refill.go dropAllForeign imports.run": "they run after a loss, an import or a move, and are made of Scrub, Cleanup and repair",

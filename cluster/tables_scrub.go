@@ -1,0 +1,90 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/compaction"
+)
+
+// Scrub implements admin.Scrubber.
+func (ops *tableOps) Scrub(ctx context.Context, a admin.ScrubArguments, tables []*schema.Table) (all []admin.GivenUp, err error) {
+	m, err := ops.compactions()
+	if err != nil {
+		return nil, err
+	}
+	known := sliceutil.Map(tables, ops.gaps.Of)
+	if !a.DryRun {
+		if err := ops.beginScrub(ctx, a, tables); err != nil {
+			return nil, err
+		}
+	}
+	for i, t := range tables {
+		var found []compaction.Damage
+		if a.DryRun {
+			found, err = m.Examine(ctx, t.ID)
+		} else {
+			found, err = ops.scrubTable(ctx, m, t, a.Jobs)
+		}
+		if err = ops.unlessGone(t, err); err != nil {
+			return nil, err
+		}
+		if g := ops.givenUp(t, known[i], found); len(g.Partitions)+len(g.Ranges) > 0 {
+			all = append(all, g)
+		}
+	}
+	return all, nil
+}
+
+// beginScrub does what need not wait for the rewrite, which can take hours. It gives up the rows that are already known to be lost and that
+// no other node has, so that reads of their token ranges work again at once.
+func (ops *tableOps) beginScrub(ctx context.Context, a admin.ScrubArguments, tables []*schema.Table) (err error) {
+	if !a.NoSnapshot {
+		if err := ops.Snapshot(ctx, fmt.Sprintf("pre-scrub-%d", ops.engine.Snapshots().Stamp(time.Now())), false, 0, tables); err != nil {
+			return err
+		}
+	}
+	if a.KeepDoubtful {
+		err = ops.gaps.Spare(ids(tables)...)
+	}
+	for _, t := range tables {
+		err = errors.Join(err, ops.refills.salvager.giveUp(t))
+	}
+	return err
+}
+
+func (ops *tableOps) scrubTable(ctx context.Context, m *compaction.Manager, t *schema.Table, jobs int) ([]compaction.Damage, error) {
+	found, err := m.Scrub(ctx, t.ID, jobs)
+	for _, d := range found {
+		ops.opts.Log.Warn("A scrub has left out damaged partitions", slog.String("keyspace", t.Keyspace), slog.String("table", t.Name),
+			slog.Any("id", d.ID), slog.Any("lost", d.Lost))
+	}
+	if err == nil {
+		err = ops.refills.salvager.giveUp(t)
+	}
+	// Only a node without peers rebuilds its views. In a ring the lost rows are fetched from other replicas.
+	if err == nil && len(found) > 0 && !ops.HasPeers() {
+		err = ops.views.renewViews(t)
+	}
+	return found, err
+}
+
+// givenUp describes the damage that a scrub has found in a table, and the gaps that the table had before.
+func (ops *tableOps) givenUp(t *schema.Table, gaps token.Ranges, found []compaction.Damage) admin.GivenUp {
+	by, g := ops.opts.Partitioner, admin.GivenUp{Keyspace: t.Keyspace, Table: t.Name, Partitions: map[string]int{}}
+	for _, d := range found {
+		g.Partitions[d.ID], gaps = d.Lost, token.Union(by, slices.Concat(d.Ranges, gaps)...)
+	}
+	for _, r := range gaps.Within(ops.refills.salvager.alone(t)) {
+		g.Ranges = append(g.Ranges, fmt.Sprintf("(%s,%s]", by.Format(r.Start), by.Format(r.End)))
+	}
+	return g
+}

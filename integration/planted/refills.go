@@ -1,0 +1,39 @@
+package main
+
+const (
+	refill   = "cluster/internal/refill/"
+	marks    = "cluster/internal/tableevents/marks.go"
+	marking  = "cluster/refill_marks.go"
+	promise  = "TestRefillKeepsPromise"
+	evidence = "TestNothingGoesWithoutEvidence"
+	ageTests = "./cluster/internal/agetest"
+)
+
+// refillBugs break the rules by which a replica that has lost tombstones keeps or removes rows.
+var refillBugs = []bug{
+	{"refill: a purge leaves no mark", "cluster/node_engine.go", "hooks.Purging = n.Refills.purging", "", nodes, promise},
+	{"refill: an SSTable that is dropped unread leaves no mark", "storage/compaction/run.go", "t.purged = max(t.purged, x.MaxTimestamp)", "_ = x", "./storage", "TestPurgeIsAnnounced"},
+	{"refill: a power cut takes the mark", marks, "err := g.Engine.Sync();", "err := error(nil);", nodes, promise},
+	{"refill: old imported tombstones leave no mark", "storage/pins.go", "purged = max(purged, t.MaxTimestamp)", "", nodes, promise},
+	{"refill: an upgrade leaves no mark", "cluster/node_engine.go", "err = n.Refills.takeOver()", "", nodes, promise},
+	{"refill: an older version has purged nothing", marking, "mark = math.MaxInt64", "", nodes, promise},
+	{"refill: marks are not passed on", "cluster/internal/tableevents/peers.go", "if g.Exists(id) {", "if !g.Exists(id) {", nodes, promise},
+	{"refill: tombstones that can be purged are not fetched", coordinator + "repair.go", " || r.surplus != nil {", " {", nodes, promise},
+	{"refill: rows above the mark are removed", refill + "settle.go", "UpTo: mark}", "UpTo: 1 << 62}", nodes, promise},
+	{"refill: the range is not fetched again", refill + "settle.go", "w.fetch(ctx, x.Range, x.sources)", "w.fetch(ctx, x.Range, nil)", nodes, promise},
+	{"refill: no snapshot is taken", refill + "settle.go", "return w.Snapshot(ctx, w.table)", "return nil", nodes, promise},
+	{"refill: a restored replica counts as whole", pinning, "rs.events.NoteRestored(t.ID)", "nil", nodes, promise},
+	{"refill: a refilled replica counts as restored", marks, "(olderVersion || theirs[restored].Has(table))", "true", nodes, promise},
+	{"refill: a replica without data counts as whole", marks, "bare > 0 {", "bare < 0 {", "./cluster/internal/tableevents", "TestIncompleteAfterBareJoin"},
+	{"refill: a dead replica counts as whole", marking, "incomplete = append(incomplete, common...)", "", nodes, promise},
+	{"refill: rows that are imported meanwhile are removed", "cluster/tables_snapshots.go", "errors.Join(ops.gaps.Spare(t.ID), ", "errors.Join(", nodes, promise},
+	{"refill: rows that this node owes are removed", marking, "t.Keyspace, metadata.Owed)", "t.Keyspace, metadata.Released)", nodes, "TestLossBesideEmptyReplica"},
+	{"refill: a second loss is no doubt", refill + "decide.go", "case f.secondLoss:", "case false:", "./" + refill, evidence},
+	{"refill: a file without tombstones causes a removal", refill + "decide.go", "f.lostTombstones && (", "(", "./" + refill, evidence},
+	{"refill: new rows cause a removal", refill + "decide.go", "case f.oldest > f.mark:", "case false:", "./" + refill, evidence},
+	{"refill: the gap of an older version causes a removal", refill + "decide.go", " || !f.discards", "", "./" + refill, evidence},
+	{"refill: a write in flight is not awaited", refill + "settle.go", "w.Coordinator.Timeouts().Write", "0", "./" + refill, "TestWriteInFlightReturns"},
+	{"refill: static cells stay", "storage/compaction/trimmed.go", "s.part.Static = s.remains(p, p.Static)", "", ageTests, "TestRefillOfEachKind"},
+	{"refill: a regained range is served at once", "cluster/node_metadata.go", "n.Refills.closeRegained(next)", "", nodes, "TestForcedMoveHidesDoubtfulRows"},
+	{"refill: a damaged holder delivers", refill + "filler.go", "if w.gap.LostTombstones() {", "if false {", nodes, "TestDamagedHolderDeliversNothing"},
+}
