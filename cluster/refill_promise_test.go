@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/clock"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -374,12 +375,10 @@ func TestLossBesideEmptyReplica(t *testing.T) {
 		}
 		s.must(n.Refills.purging(s.table, math.MaxInt64))
 		time.Sleep(5 * time.Second)
-		disk := s.stop(n)
-		s.lose(disk, refill.LostDisk)
 		s.kill(dead)
-		n = s.resume(n, disk)
 		s.awaitDown(dead)
-		s.must(errorOf(other.Members.Assassinate(t.Context(), dead.self.Internode.String())))
+		s.must(errorOf(n.Members.Assassinate(t.Context(), dead.self.Internode.String())))
+		s.must(n.awaitMetadata(t.Context(), (*metadata.State).AtRest), n.gaps.LoseAll(refill.LostDisk, time.Time{}))
 		time.Sleep(time.Minute)
 		s.expect(0, fewKeys, 1, n, other)
 	})
