@@ -24,6 +24,8 @@ type follower struct {
 	// rows holds the field "after" of the last message for each table and key. source is the field "source" of the very last one.
 	rows   map[string]string
 	source string
+	// ranges holds the messages about deleted ranges.
+	ranges []admin.FeedMessage
 }
 
 func follow(t *testing.T, settings string, play func(*follower)) {
@@ -84,6 +86,8 @@ func (f *follower) apply(sent admin.FeedMessage) {
 	switch f.source = string(m.Source); m.Op {
 	case "t":
 		maps.DeleteFunc(f.rows, func(key, _ string) bool { return strings.HasPrefix(key, source.Table+"{") })
+	case "m":
+		f.ranges = append(f.ranges, sent)
 	case "d":
 		delete(f.rows, source.Table+string(sent.Key))
 	default:
@@ -187,6 +191,25 @@ func TestWarningLastsUntilReset(t *testing.T) {
 		f.expect("{p:1,c:1}", "ALTER CHANGEFEED f RESET")
 		warns(false)
 	})
+}
+
+// TestLargeDeletions deletes more keys than a replica lists. Each range must arrive, with a key that a compacted topic tells from all others.
+func TestLargeDeletions(t *testing.T) {
+	for envelope, key := range map[string]string{"json": `^\["m",`, "debezium": `^{"schema":{"type":"struct","name":"f.k.t.Range"`} {
+		follow(t, "", func(f *follower) {
+			f.run("CREATE TABLE k.t (p int, c text, PRIMARY KEY (p, c))")
+			for c := range 20 {
+				f.run(fmt.Sprintf("INSERT INTO k.t (p, c) VALUES (1, '%02d%s')", c, strings.Repeat("x", 60_000)))
+			}
+			f.expect("", "CREATE CHANGEFEED f FOR k.t WITH envelope = '"+envelope+"'", "DELETE FROM k.t WHERE p = 1 AND c < '10'")
+			f.expect("", "DELETE FROM k.t WHERE p = 1")
+			if len(f.ranges) != 2 || bytes.Equal(f.ranges[0].Key, f.ranges[1].Key) {
+				f.T.Fatalf("%s: the consumer has got the ranges %s", envelope, f.ranges)
+			}
+			f.matches(string(f.ranges[0].Key), key)
+			f.matches(string(f.ranges[0].Value), `"op":"m","before":{"p":1},"after":null,"range":.*10`)
+		})
+	}
 }
 
 // TestTrimmedLog deletes ever more of a partition that is in SSTables. The feed skips the rows that were deleted before, but no others.

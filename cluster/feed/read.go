@@ -149,9 +149,6 @@ func (x *round) emit(c envelope.Change) {
 		return
 	}
 	m := x.encoder.Encode(&c)
-	if m.Key == nil && x.feed.Sink == "" {
-		return
-	}
 	if envelope.HasOddKey(&c) {
 		x.doubt(c.Table, oddKeys)
 	}

@@ -64,9 +64,9 @@ func fieldName(t *types.Type, i int) string {
 	return "field" + strconv.Itoa(i+1)
 }
 
-// connectSchemas returns the schemas of the keys and of the values of a topic. Debezium's transforms unwrap only a value whose schema has a
-// name that ends in ".Envelope".
-func connectSchemas(s *shape) (key, value []byte) {
+// connectSchemas returns the schemas of a row's key, of a range's key, and of a value. Debezium's transforms unwrap only a value whose schema
+// has a name that ends in ".Envelope".
+func connectSchemas(s *shape) (key, ofRange, value []byte) {
 	columns := func(list []*schema.Column, name, field string) connectSchema {
 		fields := sliceutil.Map(list, func(c *schema.Column) connectSchema { return connectType(c.Type, c.Name) })
 		return connectSchema{Type: "struct", Name: s.topic + name, Optional: field != "", Field: field, Fields: fields}
@@ -81,8 +81,9 @@ func connectSchemas(s *shape) (key, value []byte) {
 		columns(s.columns, ".Value", "before"), columns(s.columns, ".Value", "after"), source, {Type: "string", Field: "op"}, {Type: "string", Field: "range", Optional: true},
 	}}
 	key, _ = json.Marshal(columns(s.key, ".Key", "")) // these structs always encode
+	ofRange, _ = json.Marshal(columns(s.key, ".Range", ""))
 	value, _ = json.Marshal(whole)
-	return key, value
+	return key, ofRange, value
 }
 
 func withSchema(schema, payload []byte) []byte {

@@ -56,8 +56,7 @@ type Message struct {
 	Seq   uint64
 	// Partition is the partition key. It is nil for a message that goes to each partition of a topic.
 	Partition []byte
-	// Key and Value are JSON. Value is nil for a deleted row in the envelope Row. Key is nil for a range in the envelope Debezium, and
-	// a sink with keys must leave that message out: Debezium's transform would take it for the deletion of a row.
+	// Key and Value are JSON. Value is nil for a deleted row in the envelope Row.
 	Key, Value []byte
 	// Tombstone asks Kafka for a second record without a value, so that a compacted topic forgets the key.
 	Tombstone bool
@@ -96,8 +95,8 @@ type shape struct {
 	needsExact, exact bool
 	// inexactValues says that the values in "before" and "after" may not identify a row, which a webhook has no key for.
 	inexactValues bool
-	// keySchema and valueSchema are set only for Debezium.
-	keySchema, valueSchema []byte
+	// The schemas are set only for Debezium.
+	keySchema, rangeKeySchema, valueSchema []byte
 }
 
 // HasStaticTopic reports whether a table has static columns, or has had any. After the last one is dropped, the consumer must still remove them.
@@ -133,7 +132,7 @@ func (e *Encoder) shapeOf(t *schema.Table, static bool) *shape {
 	s.inexactValues = NeedsExactKeys(t, Debezium)
 	s.needsExact, s.exact = NeedsExactKeys(t, e.Envelope), slices.Contains(e.ExactKeys, t.ID)
 	if e.Envelope == Debezium {
-		s.keySchema, s.valueSchema = connectSchemas(s)
+		s.keySchema, s.rangeKeySchema, s.valueSchema = connectSchemas(s)
 	}
 	if e.shapes == nil {
 		e.shapes = map[shapeKey]*shape{}
@@ -154,6 +153,10 @@ func (e *Encoder) Encode(c *Change) Message {
 		m.Key = rangeKey(c)
 	case c.Op == Truncated:
 		m.Key = withSchema([]byte(`{"type":"string"}`), types.AppendJSONString(nil, string(rangeKey(c))))
+	default:
+		// Debezium's transform takes a range for the deletion of its key. So the key has the columns of a row's key, but no values for
+		// them. Its only field tells ranges apart in a compacted topic. The converter ignores that field, because the schema lacks it.
+		m.Key = withSchema(s.rangeKeySchema, slices.Concat([]byte(`{"helenus.range":`), rangeKey(c), []byte("}")))
 	}
 	b := e.buffer[:0]
 	switch {

@@ -146,14 +146,17 @@ func (c *connection) produce(ctx context.Context, messages []envelope.Message) e
 	return err
 }
 
+// rangeHeader marks the record of a deleted range, so that Kafka Connect can filter it out.
+const rangeHeader = "helenus.range"
+
 // recordsOf returns the records of a message. The partition key chooses the partition, so that a range comes in order with its rows.
 func (c *connection) recordsOf(ctx context.Context, m *envelope.Message) (out []*kgo.Record, err error) {
-	if m.Key == nil {
-		return nil, nil
+	t, value, headers := c.topics[m.Topic], m.Value, c.headers
+	if m.Op == envelope.Range {
+		headers = append(slices.Clip(headers), kgo.RecordHeader{Key: rangeHeader, Value: []byte("true")})
 	}
-	t, value := c.topics[m.Topic], m.Value
 	add := func(partition int, value []byte) {
-		out = append(out, &kgo.Record{Topic: t.name, Partition: int32(partition), Key: m.Key, Value: value, Headers: c.headers})
+		out = append(out, &kgo.Record{Topic: t.name, Partition: int32(partition), Key: m.Key, Value: value, Headers: headers})
 	}
 	if m.Op == envelope.Resolved {
 		if value, err = c.withOffsets(ctx, m); err != nil {
