@@ -73,6 +73,11 @@ func (s *Service) heedAlterations(w *watch, f *metadata.Feed) {
 		case f.State == metadata.FeedFailed || !slices.Contains(f.Tables, a.Table):
 		case a.Breaks == "":
 			next.OrderSince(a.Table, metadata.Rescan, nothingMissed)
+		case a.Passed: // the consumer has got later messages already, so a pause would protect nothing
+			d := metadata.Doubt{Table: a.Table, Text: "Before an upgrade, " + a.Breaks + ". Consumers may still have the former rows"}
+			if !slices.Contains(next.Memo.Doubts, d) {
+				next.Memo.Doubts = append(next.Memo.Doubts, d)
+			}
 		default:
 			next.Order(a.Table, metadata.ScanAnew)
 			next.State, next.Reason = metadata.FeedPaused, a.Breaks+". "+resumeAdvice(f)

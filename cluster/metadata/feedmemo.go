@@ -26,6 +26,8 @@ type FeedMemo struct {
 	Left []string `json:"left,omitempty"`
 	// Released is 0 unless a node has been down for longer than the feed's max_lag. It then takes the place of Feed.Complete on the other nodes.
 	Released int64 `json:"released,omitempty"`
+	// Inherited is true if a node of format 10 has last written the feed's record.
+	Inherited bool `json:"inherited,omitempty"`
 }
 
 // Topic tells a topic from an earlier one of the same name. Partitions is the number of partitions into which the feed writes.
@@ -46,11 +48,13 @@ type Alteration struct {
 	Epoch uint64      `json:"epoch"`
 	// Breaks says why the consumer must remove all rows. It is "" if sending the rows again is enough.
 	Breaks string `json:"breaks,omitempty"`
+	// Passed is true if the change was made under a node of format 10. Such a node lets the feed go on, so the change may be long past.
+	Passed bool `json:"passed,omitempty"`
 }
 
 func (m *FeedMemo) clone() *FeedMemo {
 	if m == nil {
-		return new(FeedMemo)
+		return &FeedMemo{Inherited: true}
 	}
 	c := *m
 	c.Altered, c.Topics, c.Doubts, c.Left = slices.Clone(m.Altered), maps.Clone(m.Topics), slices.Clone(m.Doubts), slices.Clone(m.Left)
@@ -61,7 +65,7 @@ func (m *FeedMemo) clone() *FeedMemo {
 func (m *FeedMemo) followedBy(proposed *FeedMemo) *FeedMemo {
 	next := cmp.Or(proposed, m).clone()
 	next.Altered = sliceutil.Filter(m.Altered, func(a Alteration) bool { return a.Epoch > next.Heeded })
-	if proposed == nil { // that node may have ordered a scan which needs the tombstones
+	if next.Inherited = proposed == nil; next.Inherited { // that node may have ordered a scan which needs the tombstones
 		next.Released = 0
 	}
 	return next
@@ -72,7 +76,7 @@ func (s *State) noteAlterations(before *State, f *Feed) (noted bool) {
 	for _, id := range f.Tables {
 		if t, was := s.Schema.ByID.At(id), before.Schema.ByID.At(id); t != was {
 			if breaks, altered := compareColumns(was, t); altered {
-				f.Memo.Altered, noted = append(f.Memo.Altered, Alteration{id, s.Epoch, breaks}), true
+				f.Memo.Altered, noted = append(f.Memo.Altered, Alteration{id, s.Epoch, breaks, f.Memo.Inherited}), true
 			}
 		}
 	}

@@ -36,6 +36,32 @@ func TestFeedsWithSchemaChanges(t *testing.T) {
 	}
 }
 
+// TestFeedsWithInheritedDrop drops a column while the feed's record is that of a node of format 10, and another one after an upgraded node has
+// written the record. Only the second drop may pause the feed.
+func TestFeedsWithInheritedDrop(t *testing.T) {
+	harness.Tier2(t)
+	synctest.Test(t, func(t *testing.T) {
+		a := altering{fed: newFed(emptyRing(t, 1, testTable(1, types.TInt)), 2, feedSetup{}, map[string]int{})}
+		defer a.close()
+		a.consumer.keyed = keyedCopy{}
+		a.createTable()
+		a.create()
+		a.run(time.Second)
+		m, old := a.runner(), a.newest.Feed("f").Clone()
+		old.Memo = nil
+		m.propose(&metadata.Command{Feed: &metadata.FeedChange{Name: "f", Base: old.Version, Next: old}}, func(metadata.Outcome) {})
+		a.run(time.Second)
+		for i, want := range []metadata.FeedState{metadata.FeedRunning, metadata.FeedPaused} {
+			drop := schema.TableAlter{Keyspace: "ks", Name: a.table.Name, Kind: schema.AlterDrop, Drop: []string{"vw"[i : i+1]}}
+			a.alter(m, must(schema.AlterTable(a.newest.Schema, a.env(), drop)).Change)
+			a.run(3 * time.Second)
+			if f := a.newest.Feed("f"); f.State != want || len(f.Scans) != i || len(f.Memo.Doubts) != 1 {
+				t.Fatalf("after the drop of %s, the feed is %s with the scans %v and the warnings %v", drop.Drop, f.State, f.Scans, f.Memo.Doubts)
+			}
+		}
+	})
+}
+
 // TestFeedsWithLateSchema writes to a new column while the runner does not know that column yet.
 func TestFeedsWithLateSchema(t *testing.T) {
 	harness.Tier2(t)
