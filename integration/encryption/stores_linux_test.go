@@ -76,13 +76,30 @@ func startMinIO(t *testing.T) {
 		"MINIO_ROOT_USER="+id, "MINIO_ROOT_PASSWORD="+testKey, "MINIO_KMS_SECRET_KEY=mine:"+testKey, "MINIO_BROWSER=off", "MINIO_UPDATE=off")
 }
 
+const azurite = "http://127.0.0.1:10000/account"
+
+func azureContainer() (*container.Client, error) {
+	return container.NewClientFromConnectionString("AccountName=account;AccountKey="+testKey+";BlobEndpoint="+azurite, "backups", nil)
+}
+
+// snapshotBlobs gives each blob a snapshot, as a company's own protection of its storage may do.
+func (s *site) snapshotBlobs() {
+	client, err := azureContainer()
+	s.must(err)
+	page, err := client.NewListBlobsFlatPager(nil).NextPage(s.Context())
+	s.must(err)
+	for _, blob := range page.Segment.BlobItems {
+		_, err := client.NewBlobClient(*blob.Name).CreateSnapshot(s.Context(), nil)
+		s.must(err)
+	}
+}
+
 func startAzurite(t *testing.T) {
-	const endpoint = "http://127.0.0.1:10000/account"
-	t.Setenv("AZURE_STORAGE_SERVICE_ENDPOINT", endpoint)
+	t.Setenv("AZURE_STORAGE_SERVICE_ENDPOINT", azurite)
 	t.Setenv("AZURE_STORAGE_ACCOUNT", "account")
 	t.Setenv("AZURE_STORAGE_KEY", testKey)
 	serve(t, func() error {
-		client, err := container.NewClientFromConnectionString("AccountName=account;AccountKey="+testKey+";BlobEndpoint="+endpoint, "backups", nil)
+		client, err := azureContainer()
 		if err == nil {
 			_, err = client.Create(t.Context(), nil)
 		}
@@ -104,6 +121,7 @@ func (s *site) lifeOfBackups(store string) {
 	s.helenus("backup HOST --name tuesday --verify --keep 2 " + store)
 	s.helenus("backup verify --name monday "+store, "is intact")
 	s.write(10)
+	s.snapshotBlobs()
 	s.helenus("backup HOST --name wednesday --keep 2 "+store, "1 SSTables copied", "Backup monday is removed")
 	s.helenus("backup verify --name tuesday "+store, "is intact")
 	s.query(s.node.Address, "DROP KEYSPACE shop")

@@ -173,10 +173,14 @@ func (b *blobs) List(ctx context.Context, folder string) (map[string]Object, err
 // valueOf returns a field of an answer, or the zero value if the answer lacks it.
 func valueOf[T any](field *T) T { return *cmp.Or(field, new(T)) }
 
-// Delete implements Store.
+// Delete implements Store. Azure removes a blob only together with its snapshots.
 func (b *blobs) Delete(ctx context.Context, key string) error {
 	return unlessMissing(b.explain(key, b.do(ctx, func() error {
-		_, err := b.client.NewBlobClient(b.prefix+key).Delete(ctx, nil)
+		client := b.client.NewBlobClient(b.prefix + key)
+		_, err := client.Delete(ctx, nil)
+		if bloberror.HasCode(err, bloberror.SnapshotsPresent) {
+			_, err = client.Delete(ctx, &blob.DeleteOptions{DeleteSnapshots: new(blob.DeleteSnapshotsOptionTypeInclude)})
+		}
 		return err
 	})))
 }
