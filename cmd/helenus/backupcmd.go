@@ -36,14 +36,14 @@ func storeCommand(verb, short string, run func(context.Context, *cobra.Command, 
 	var keyFile string
 	cmd := &cobra.Command{Use: verb + " STORE", Short: short, Long: short + "." + storeHelp, Args: cobra.ExactArgs(1)}
 	cmd.Flags().StringVar(&o.Endpoint, "s3-endpoint", "", "URL of the S3-compatible store (default: AWS_ENDPOINT_URL)")
-	cmd.Flags().StringVar(&o.Region, "s3-region", "", "region of the bucket (default: AWS_REGION, or what the store says)")
+	cmd.Flags().StringVar(&o.Region, "s3-region", "", "region of the bucket (default: what the endpoint, AWS_REGION or the store says)")
 	cmd.Flags().StringVar(&keyFile, "encrypt", "", "file with the key of encrypted backups, from helenus keygen")
 	cmd.Flags().BoolVar(&o.VirtualHost, "s3-virtual-host", false, "name the bucket in the host, not in the path")
 	cmd.Flags().StringVar(&o.Encryption, "s3-sse", "", "let S3 encrypt new objects: AES256 or aws:kms (default: as the bucket says)")
 	cmd.Flags().StringVar(&o.KMSKey, "s3-sse-kms-key", "", "the key in KMS with which S3 encrypts new objects")
 	cmd.Flags().StringVar(&options.AzureEndpoint, "azure-endpoint", "", "URL of the Azure storage account (default: from AZURE_STORAGE_ACCOUNT)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		o.Endpoint, o.Region = cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL")), cmp.Or(o.Region, os.Getenv("AWS_REGION"))
+		o.Endpoint = cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL"))
 		options.Waiting = func(err error) { fmt.Fprintf(cmd.ErrOrStderr(), "Waiting for the store: %v\n", err) }
 		s, err := objectstore.Open(args[0], options)
 		if err != nil {

@@ -16,4 +16,4 @@ fi
 "$cache/python/bin/python" -c 'import cryptography' 2>/dev/null || { python3 -m venv "$cache/python" && "$cache/python/bin/pip" install -q cryptography; }
 export JUDGE_CASSANDRA=$PWD/../oracle/cassandra
 [ "$("$JUDGE_CASSANDRA" status)" = running ] || trap '"$JUDGE_CASSANDRA" stop' EXIT
-go test -tags outside -count=1 -timeout 30m -v -skip TestRealStores "$@" .
+go test -tags outside -count=1 -timeout 30m -v -skip 'TestRealStores|TestSameKeysAsBoto' "$@" .

@@ -29,7 +29,7 @@ func TestNoTemplateEvaluator(t *testing.T) {
 	}
 }
 
-// TestEmbeddingLinksNoCloud checks that a program which embeds a node does not carry the libraries that only backups need.
+// TestEmbeddingLinksNoCloud checks that a program which embeds a node does not carry the libraries that only backups and Kafka need.
 func TestEmbeddingLinksNoCloud(t *testing.T) {
 	list := exec.Command("go", "list", "-deps", ".", "./helenustest")
 	list.Dir = start.Root()
@@ -37,7 +37,7 @@ func TestEmbeddingLinksNoCloud(t *testing.T) {
 	if err != nil || !bytes.Contains(packages, []byte("cluster/instance")) {
 		t.Fatal("the packages cannot be listed:", err)
 	}
-	for _, library := range []string{"github.com/minio/", "github.com/Azure"} {
+	for _, library := range []string{"github.com/minio/", "github.com/Azure", "github.com/aws/", "github.com/twmb/", "golang.org/x/oauth2"} {
 		if bytes.Contains(packages, []byte(library)) {
 			t.Errorf("the embedded package imports %s", library)
 		}

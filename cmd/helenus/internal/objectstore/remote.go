@@ -23,6 +23,8 @@ type retrier struct {
 	// status returns the HTTP status in an error of the library, or 0 if the store has not answered.
 	status  func(error) int
 	waiting func(error)
+	// redirected, unless nil, reports whether an error has led the client to another place, where the request is worth one more try.
+	redirected func(error) bool
 	// reached says that a request has succeeded. Before that, silence more likely means a wrong address or missing credentials.
 	reached atomic.Bool
 }
@@ -32,6 +34,9 @@ func (r *retrier) do(ctx context.Context, request func() error) error {
 	var failingSince time.Time
 	for {
 		err := request()
+		if err != nil && r.redirected != nil && r.redirected(err) {
+			err = request()
+		}
 		if err == nil {
 			r.reached.Store(true)
 			return nil

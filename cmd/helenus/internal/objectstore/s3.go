@@ -11,17 +11,22 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/encrypt"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/awskeys"
 )
 
 // S3Options say how to reach an S3-compatible store.
 type S3Options struct {
 	Endpoint string // a URL
-	// Region may be "". The client then asks the store for it.
+	// Region may be "". The client then tries the region of the endpoint or AWS_REGION, and lets the store correct it.
 	Region string
 	// Encryption asks the store to encrypt new objects: "AES256", "aws:kms", or "" for the bucket's default. KMSKey names a key for "aws:kms".
 	Encryption, KMSKey string
@@ -37,7 +42,11 @@ const abortTime = 20 * time.Second
 // bucket is a Store below a prefix of an S3 bucket.
 type bucket struct {
 	retrier
-	client       minio.Core
+	options  S3Options
+	endpoint *url.URL
+	keys     *credentials.Credentials
+	// client is replaced if the store names another region for the bucket.
+	client       atomic.Pointer[minio.Core]
 	encryption   encrypt.ServerSide // may be nil
 	name, prefix string
 }
@@ -48,32 +57,37 @@ func openBucket(name, prefix string, options Options) (Store, error) {
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || strings.Trim(u.Path, "/") != "" {
 		return nil, errors.New("an S3 store needs --s3-endpoint or AWS_ENDPOINT_URL, in the form https://HOST[:PORT]")
 	}
-	keys, err := awsCredentials(o.Region)
+	region := cmp.Or(o.Region, regionOf(u), os.Getenv("AWS_REGION"))
+	source, err := awskeys.Open(context.Background(), region)
 	if err != nil {
 		return nil, err
 	}
-	lookup := minio.BucketLookupAuto
-	if o.VirtualHost {
-		// Set a default region, because the library would otherwise ask for it with a path-style request.
-		lookup, o.Region = minio.BucketLookupDNS, cmp.Or(o.Region, "us-east-1")
+	b := &bucket{retrier: retrier{status: s3Status, waiting: options.Waiting}, options: o, endpoint: u, keys: credentials.New(s3Keys{source}), name: name, prefix: prefix}
+	if o.Region == "" {
+		b.redirected = b.followRegion
 	}
-	client, err := minio.NewCore(u.Host, &minio.Options{
-		BucketLookup: lookup, Transport: o.transport,
-		Creds: keys, Secure: u.Scheme == "https", Region: o.Region,
-	})
-	if err != nil {
+	if err := b.connect(region); err != nil {
 		return nil, err
 	}
-	// The library would replace an endpoint of Amazon by a dual-stack one of its own choice, which a private network may not reach. Naming
-	// an endpoint for acceleration is its only way to fix the host, and it refuses that for a bucket with a dot in its name. The global
-	// endpoint does not serve all regions, so it still leads to the bucket's region.
-	client.SetS3EnableDualstack(strings.Contains(u.Host, ".dualstack."))
-	if u.Hostname() != "s3.amazonaws.com" && !strings.Contains(name, ".") {
-		client.SetS3TransferAccelerate(u.Host)
-	}
-	b := &bucket{retrier: retrier{status: s3Status, waiting: options.Waiting}, client: *client, name: name, prefix: prefix}
 	b.encryption, err = o.serverSide()
 	return b, err
+}
+
+// s3Keys is a credentials.Provider. It lets the library keep nothing, because its source decides when to renew.
+type s3Keys struct{ source *awskeys.Source }
+
+// IsExpired implements credentials.Provider.
+func (s3Keys) IsExpired() bool { return true }
+
+// Retrieve implements credentials.Provider.
+func (k s3Keys) Retrieve() (credentials.Value, error) {
+	return k.RetrieveWithCredContext(new(credentials.CredContext))
+}
+
+// RetrieveWithCredContext implements credentials.Provider.
+func (k s3Keys) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
+	v, err := k.source.Keys(cmp.Or(c.Context, context.Background()))
+	return credentials.Value{AccessKeyID: v.AccessKeyID, SecretAccessKey: v.SecretAccessKey, SessionToken: v.SessionToken, SignerType: credentials.SignatureV4}, err
 }
 
 func (o *S3Options) serverSide() (encrypt.ServerSide, error) {
@@ -107,6 +121,9 @@ func (b *bucket) explain(key string, err error) error {
 	case "InvalidObjectState":
 		err = ErrArchived
 	default:
+		if region := rightRegion(err); region != "" {
+			err = fmt.Errorf("%w (the bucket is in the region %s)", err, region)
+		}
 		err = markRefusal(answer.StatusCode, err)
 	}
 	return fmt.Errorf("s3://%s/%s%s: %w", b.name, b.prefix, key, err)
@@ -118,7 +135,7 @@ func (b *bucket) Put(ctx context.Context, key string, size int64, r io.Reader) e
 		return b.explain(key, b.putParts(ctx, b.prefix+key, size, r))
 	}
 	return b.explain(key, b.eachPart(ctx, size, r, func(_ int, whole, sum []byte) error {
-		_, err := b.client.PutObject(ctx, b.name, b.prefix+key, bytes.NewReader(whole), size, base64.StdEncoding.EncodeToString(sum), "",
+		_, err := b.client.Load().PutObject(ctx, b.name, b.prefix+key, bytes.NewReader(whole), size, base64.StdEncoding.EncodeToString(sum), "",
 			minio.PutObjectOptions{DisableContentSha256: true, ServerSideEncryption: b.encryption})
 		return err
 	}))
@@ -134,7 +151,7 @@ func (b *bucket) putParts(ctx context.Context, object string, size int64, r io.R
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(abortTime, cancel) })()
 	var id string
 	err = b.do(ctx, func() (err error) {
-		id, err = b.client.NewMultipartUpload(tidying, b.name, object, minio.PutObjectOptions{ServerSideEncryption: b.encryption})
+		id, err = b.client.Load().NewMultipartUpload(tidying, b.name, object, minio.PutObjectOptions{ServerSideEncryption: b.encryption})
 		return err
 	})
 	if err != nil {
@@ -144,13 +161,13 @@ func (b *bucket) putParts(ctx context.Context, object string, size int64, r io.R
 		if err == nil {
 			return
 		}
-		if failed := b.client.AbortMultipartUpload(tidying, b.name, object, id); failed != nil {
+		if failed := b.client.Load().AbortMultipartUpload(tidying, b.name, object, id); failed != nil {
 			err = fmt.Errorf("%w; its parts stay in the bucket: %w", err, failed)
 		}
 	}()
 	var parts []minio.CompletePart
 	if err := b.eachPart(ctx, size, r, func(number int, part, sum []byte) error {
-		stored, err := b.client.PutObjectPart(ctx, b.name, object, id, number+1, bytes.NewReader(part), int64(len(part)),
+		stored, err := b.client.Load().PutObjectPart(ctx, b.name, object, id, number+1, bytes.NewReader(part), int64(len(part)),
 			minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(sum), DisableContentSha256: true})
 		parts = append(parts[:number], minio.CompletePart{PartNumber: number + 1, ETag: stored.ETag})
 		return err
@@ -158,7 +175,7 @@ func (b *bucket) putParts(ctx context.Context, object string, size int64, r io.R
 		return err
 	}
 	return b.do(ctx, func() error {
-		_, err := b.client.CompleteMultipartUpload(ctx, b.name, object, id, parts, minio.PutObjectOptions{})
+		_, err := b.client.Load().CompleteMultipartUpload(ctx, b.name, object, id, parts, minio.PutObjectOptions{})
 		return err
 	})
 }
@@ -167,7 +184,7 @@ func (b *bucket) putParts(ctx context.Context, object string, size int64, r io.R
 func (b *bucket) Get(ctx context.Context, key string) (io.ReadCloser, error) {
 	get := func(o minio.GetObjectOptions) (r io.ReadCloser, info minio.ObjectInfo, err error) {
 		err = b.do(ctx, func() (err error) {
-			r, info, _, err = b.client.GetObject(ctx, b.name, b.prefix+key, o)
+			r, info, _, err = b.client.Load().GetObject(ctx, b.name, b.prefix+key, o)
 			return err
 		})
 		return r, info, err
@@ -196,7 +213,7 @@ func (b *bucket) List(ctx context.Context, folder string) (map[string]Object, er
 	objects := map[string]Object{}
 	return objects, b.explain(folder, b.do(ctx, func() error {
 		clear(objects)
-		for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + folder + "/", Recursive: true}) {
+		for o := range b.client.Load().ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + folder + "/", Recursive: true}) {
 			if o.Err != nil {
 				return o.Err
 			}
@@ -210,5 +227,7 @@ func (b *bucket) List(ctx context.Context, folder string) (map[string]Object, er
 // Delete implements Store.
 func (b *bucket) Delete(ctx context.Context, key string) error {
 	// Google's store reports a missing object, which Amazon's does not.
-	return unlessMissing(b.explain(key, b.do(ctx, func() error { return b.client.RemoveObject(ctx, b.name, b.prefix+key, minio.RemoveObjectOptions{}) })))
+	return unlessMissing(b.explain(key, b.do(ctx, func() error {
+		return b.client.Load().RemoveObject(ctx, b.name, b.prefix+key, minio.RemoveObjectOptions{})
+	})))
 }

@@ -104,12 +104,19 @@ func TestCancelledUpload(t *testing.T) {
 	}
 }
 
-// openFake opens a bucket whose requests go to o.transport. Its keys are static, so no other source of credentials is asked.
-func openFake(t *testing.T, name string, o S3Options) Store {
-	t.Helper()
+// useStaticKeys keeps a test from asking any other source of credentials.
+func useStaticKeys(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "id")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "key")
-	o.Endpoint, o.Region = cmp.Or(o.Endpoint, "https://store.example"), "eu-west-1"
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
+}
+
+// openFake opens a bucket whose requests go to o.transport.
+func openFake(t *testing.T, name string, o S3Options) Store {
+	t.Helper()
+	useStaticKeys(t)
+	t.Setenv("AWS_REGION", "eu-west-1")
+	o.Endpoint = cmp.Or(o.Endpoint, "https://store.example")
 	s, err := Open("s3://"+name, Options{S3: o})
 	if err != nil {
 		t.Fatal(err)
