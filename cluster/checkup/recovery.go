@@ -15,6 +15,9 @@ type Recovery struct {
 	// Start says whether the node would start now, and Reason says why not. Version 0.1.0 leaves both empty.
 	Start  admin.Verdict `json:"start"`
 	Reason string        `json:"reason,omitempty"`
+	// EndingTokens describes the tokens for Vault that end soon, and UncheckedTokens describes those whose end is not known.
+	EndingTokens    []string `json:"ending_tokens,omitempty"`
+	UncheckedTokens []string `json:"unchecked_tokens,omitempty"`
 	// BackupAge is the age in seconds of the last complete backup. It is nil if the node knows of none.
 	BackupAge *int64 `json:"backup_age,omitempty"`
 }
@@ -28,6 +31,14 @@ func starts(c *Cluster) (found []admin.Finding) {
 				"Correct that before the node stops. If a key is lost, name a new one, and run nodetool reloadencryption --lost-key.", ""))
 		} else if r.Start != admin.Safe {
 			found = append(found, admin.Finding{Verdict: admin.Unknown, Problem: fmt.Sprintf("Not checked on %s: %s.", n.Address, reason)})
+		}
+		const policy = "a policy that allows auth/token/renew-self and auth/token/lookup-self"
+		for _, text := range r.EndingTokens {
+			found = append(found, unsafe(fmt.Sprintf("Node %s will soon be unable to start: %s.", n.Address, text),
+				"Unless an agent replaces the token, put a periodic one into the file, with "+policy+".", ""))
+		}
+		for _, text := range r.UncheckedTokens {
+			found = append(found, admin.Finding{Verdict: admin.Unknown, Problem: fmt.Sprintf("Not checked on %s: %s.", n.Address, text), Fix: "Give the token " + policy + "."})
 		}
 	}
 	return found

@@ -16,4 +16,8 @@ func TestRecovery(t *testing.T) {
 	expect(t, c, "", "{unknown Not checked on n3: its version")
 	c.Nodes[2].Facts.Recovery = Recovery{Start: admin.Unsafe, Reason: "sealed"}
 	expect(t, c, "start", "Node n3 would not start now: sealed.")
+	c.Nodes[2].Facts.Recovery = Recovery{Start: admin.Safe, EndingTokens: []string{"it ends"}}
+	expect(t, c, "start", "Node n3 will soon be unable to start: it ends.")
+	c.Nodes[2].Facts.Recovery = Recovery{Start: admin.Safe, UncheckedTokens: []string{"denied"}}
+	expect(t, c, "", "{unknown Not checked on n3: denied.")
 }

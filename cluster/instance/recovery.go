@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/checkup"
 	"github.com/helenusdb/helenus/cluster/history"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cluster/instance/lastbackup"
 	"github.com/helenusdb/helenus/cluster/instance/rehearsal"
 	"github.com/helenusdb/helenus/cluster/internal/seeds"
@@ -31,13 +32,14 @@ type recovery struct {
 	options  Options
 	hasPeers bool
 	log      *slog.Logger
+	started  time.Time
 
 	starts  *rehearsal.Rehearsal
 	backups *lastbackup.Record
 }
 
 func newRecovery(life context.Context, cfg *config.Config, f *Options, node *cluster.Node, o *cluster.Options) *recovery {
-	r := &recovery{node: node, running: cfg, options: *f, hasPeers: o.Peers != nil, log: o.Log, backups: lastbackup.Open(o.FS, o.Dir, o.Log)}
+	r := &recovery{node: node, running: cfg, options: *f, hasPeers: o.Peers != nil, log: o.Log, started: time.Now(), backups: lastbackup.Open(o.FS, o.Dir, o.Log)}
 	r.options.Disk = nil // a trial reads the files through the running node
 	r.starts = rehearsal.New(func() error {
 		if err := r.tryStart(life); life.Err() == nil {
@@ -153,6 +155,8 @@ func (r *recovery) facts(ctx context.Context) checkup.Recovery {
 		f.Start, f.Reason = admin.Unknown, err.Error()
 	} else if err != nil {
 		f.Start, f.Reason = admin.Unsafe, err.Error()
+	} else if cfg, err := r.settingsNow(); err == nil { // the next trial reports an error
+		f.EndingTokens, f.UncheckedTokens = keysource.Endings(ctx, cfg.Keys, r.started)
 	}
 	return f
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -116,10 +117,11 @@ func TestVault(t *testing.T) {
 	}
 	t.Log(vault("version"))
 	vault("write -f transit/keys/helenus")
-	policy := `path "transit/encrypt/helenus" { capabilities = ["update"] }` + "\n" + `path "transit/decrypt/helenus" { capabilities = ["update"] }`
-	s.must(os.WriteFile(s.path("policy"), []byte(policy), 0o600))
+	page, err := os.ReadFile("../../docs/encryption.md")
+	s.must(err)
+	s.put("policy", strings.Join(regexp.MustCompile(`path ".*`).FindAllString(string(page), -1), "\n"))
 	vault("policy write node policy")
-	token := vault("token create -policy node -period 1h -field token")
+	token := vault("token create -policy node -no-default-policy -period 1h -field token")
 	s.put("token", token)
 	s.configure(fmt.Sprintf("[{vault: {address: 'http://%s', transit_key: helenus, token_file: %s}}]", address, s.path("token")))
 	s.start()
@@ -129,6 +131,19 @@ func TestVault(t *testing.T) {
 	s.start()
 	s.helenus("nodetool encryptionstatus", "New files: vault:helenus:v1")
 	harness.Await(t, "the token is renewed", func() bool { return strings.Contains(vault("token lookup "+token), "last_renewal") })
+	vault("auth tune -max-lease-ttl 100h token/")
+	for flags, want := range map[string]string{
+		"-period 1h": "", "-period 200h": "", "-ttl 1h": "", "-ttl 100h": "maximum lifetime", "-period 1h -explicit-max-ttl 50h": "maximum lifetime",
+		"-ttl 1h -renewable=false": "refuses renew-self", "-ttl 1h -type batch": "refuses renew-self",
+	} {
+		s.put("token", vault("token create -policy node -no-default-policy -field token "+flags))
+		time.Sleep(2 * time.Second) // Vault counts whole seconds
+		s.restart()
+		if out, _ := s.try("nodetool checkup"); !strings.Contains(out, want) || strings.Contains(out, "token for Vault") != (want != "") { // other checks fail too
+			t.Errorf("with a token of %s, want %q:\n%s", flags, want, out)
+		}
+	}
+	s.put("token", token)
 
 	vault("write -f transit/keys/helenus/rotate")
 	s.helenus("nodetool reloadencryption")

@@ -3,6 +3,7 @@ package keysource
 import (
 	"context"
 	"log/slog"
+	"net/http"
 	"sync"
 	"time"
 
@@ -41,10 +42,11 @@ func (r *Renewer) Follow(ctx context.Context, sources []Source, log *slog.Logger
 func (v *Vault) keepToken(ctx context.Context, log *slog.Logger) {
 	retry, failing := backoff.Pause{First: time.Second, Most: longestRenewal}, false
 	for pause := time.Duration(0); backoff.Sleep(ctx, pause) == nil; {
-		lease, err := v.renew(ctx)
+		answer, err := v.renew(ctx, 0)
+		lease := time.Duration(answer.Auth.Seconds) * time.Second
 		// Many tokens need no renewal or allow none, so a refusal is no warning.
 		if err != nil && !failing && ctx.Err() == nil {
-			log.Info("Vault does not renew the token. nodetool checkup shows whether it is still valid", slog.Any("reason", err))
+			log.Info("Vault does not renew the token. nodetool checkup warns before it ends", slog.Any("reason", err))
 		}
 		if failing = err != nil; failing || lease <= 0 {
 			pause = retry.Next()
@@ -55,12 +57,15 @@ func (v *Vault) keepToken(ctx context.Context, log *slog.Logger) {
 	}
 }
 
-// renew renews the token once, and returns for how long it is valid.
-func (v *Vault) renew(ctx context.Context) (time.Duration, error) {
+// renew renews the token for so many seconds. With 0, Vault grants as many as it has last granted.
+func (v *Vault) renew(ctx context.Context, seconds int64) (vaultAnswer, error) {
+	return v.askAboutToken(ctx, http.MethodPost, map[string]int64{"increment": seconds}, "renew-self")
+}
+
+func (v *Vault) askAboutToken(ctx context.Context, method string, data any, operation string) (vaultAnswer, error) {
 	k, err := v.connect()
 	if err != nil {
-		return 0, err
+		return vaultAnswer{}, err
 	}
-	answer, err := k.post(ctx, transitData{}, "auth/token/renew-self")
-	return time.Duration(answer.Auth.Seconds) * time.Second, err
+	return k.ask(ctx, method, data, "auth/token", operation)
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql/certs"
 )
 
-// Vault names a key in the transit engine of HashiCorp Vault. The key never leaves Vault. Three calls of its HTTP API are all that a node
+// Vault names a key in the transit engine of HashiCorp Vault. The key never leaves Vault. Four calls of its HTTP API are all that a node
 // needs, so Vault's large client library is not used.
 type Vault struct {
 	Address, TransitKey, TokenFile string
@@ -107,23 +107,29 @@ type transitData struct {
 }
 
 func (k *transitKey) call(operation string, data transitData) (transitData, error) {
-	answer, err := k.post(context.Background(), data, cmp.Or(k.Mount, "transit"), operation, k.TransitKey)
+	answer, err := k.ask(context.Background(), http.MethodPost, data, cmp.Or(k.Mount, "transit"), operation, k.TransitKey)
 	if err != nil {
 		err = fmt.Errorf("asking Vault at %s to %s with the transit key %s: %w", k.Address, operation, k.TransitKey, err)
 	}
-	return answer.Data, outside.Late(err)
+	return answer.Data.transitData, outside.Late(err)
 }
 
 // vaultAnswer is the body of an answer of Vault.
 type vaultAnswer struct {
-	Data transitData `json:"data"`
+	Data struct {
+		transitData
+		tokenData
+	} `json:"data"`
 	Auth struct {
 		Seconds int32 `json:"lease_duration"`
 	} `json:"auth"`
-	Errors []string `json:"errors"`
+	Errors   []string `json:"errors"`
+	Warnings []string `json:"warnings"`
+	// status is the HTTP status of an answer that is an error.
+	status int
 }
 
-func (k *transitKey) post(ctx context.Context, data transitData, route ...string) (none vaultAnswer, err error) {
+func (k *transitKey) ask(ctx context.Context, method string, data any, route ...string) (none vaultAnswer, err error) {
 	// The token is read for each call, because Vault's agent replaces it from time to time.
 	token, err := secret.Read(k.TokenFile, secret.Kind{Name: "token", MinBytes: 1, Text: true})
 	if err != nil {
@@ -133,8 +139,11 @@ func (k *transitKey) post(ctx context.Context, data transitData, route ...string
 	if err != nil {
 		return none, err
 	}
-	body, _ := json.Marshal(data) // bytes and text can always be encoded
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, target, bytes.NewReader(body))
+	var body []byte
+	if data != nil {
+		body, _ = json.Marshal(data) // bytes, text and numbers can always be encoded
+	}
+	request, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
 	if err != nil {
 		return none, err
 	}
@@ -149,7 +158,7 @@ func (k *transitKey) post(ctx context.Context, data transitData, route ...string
 	var answer vaultAnswer
 	err = json.NewDecoder(io.LimitReader(response.Body, secret.MaxBytes)).Decode(&answer)
 	if response.StatusCode != http.StatusOK {
-		return none, fmt.Errorf("%s: %s", response.Status, strings.Join(strings.Fields(strings.Join(answer.Errors, " ")), " "))
+		return vaultAnswer{status: response.StatusCode}, fmt.Errorf("%s: %s", response.Status, strings.Join(strings.Fields(strings.Join(answer.Errors, " ")), " "))
 	}
 	return answer, err
 }
