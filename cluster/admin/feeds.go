@@ -74,6 +74,8 @@ type FeedProgress struct {
 	Error     string `json:"error,omitempty"`
 	LastError string `json:"last_error,omitempty"`
 	Warning   string `json:"warning,omitempty"`
+	// Unchecked says what the runner could not find out about the sink.
+	Unchecked string `json:"unchecked,omitempty"`
 }
 
 // FeedPlace names a message of a feed.

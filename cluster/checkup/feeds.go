@@ -30,6 +30,12 @@ func feeds(c *Cluster) (out []admin.Finding) {
 		if f.Warning != "" {
 			add("warns: "+f.Warning, "Do what the warning says. It stays until then.", "nodetool feeds")
 		}
+		if f.Unchecked != "" {
+			out = append(out, admin.Finding{
+				Verdict: admin.Unknown, Problem: "The change feed " + f.Name + " cannot tell whether its topics keep old rows.",
+				Fix: "Allow its Kafka user the operation DescribeConfigs on the topics.", Command: "nodetool feeds",
+			})
+		}
 	}
 	return out
 }

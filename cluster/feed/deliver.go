@@ -57,6 +57,7 @@ func (x *round) send(then func()) {
 	messages, began := x.pace.probe(usual, x.env.Rand()), x.env.Now()
 	again := func() { x.open(func() { x.sync(func() { x.send(then) }) }) }
 	x.sink.Send(messages, func(err error) {
+		x.reportRemarks()
 		_, refused := errors.AsType[*Refusal](err)
 		switch busy, isBusy := errors.AsType[*Busy](err); {
 		case err == nil:

@@ -58,7 +58,20 @@ func warning(f *metadata.Feed) string {
 	if f.Expired != 0 && f.Resolved-f.Expired > int64(f.MaxLag.Seconds()) {
 		all = append(all, "The expiries are behind by more than max_lag, and their rows stay on the disks. Give large tables feeds of their own")
 	}
-	return strings.Join(all, ". ")
+	return sentences(all...)
+}
+
+// reportRemarks shows the operator what the sink has to say.
+func (r *runner) reportRemarks() {
+	if r.remarks != nil {
+		remarks := r.remarks()
+		r.report.Warning, r.report.Unchecked = sentences(remarks.Warnings...), remarks.Unchecked
+	}
+}
+
+// sentences joins the texts that are not empty.
+func sentences(texts ...string) string {
+	return strings.Join(sliceutil.Filter(texts, func(text string) bool { return text != "" }), ". ")
 }
 
 // heedAlterations orders the scans that changes of the schema have made necessary. The operator must agree before the consumer's copy is

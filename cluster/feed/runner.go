@@ -29,7 +29,9 @@ type runner struct {
 	sink    Sink
 	// topics is Target.Topics while the sink is open, and otherwise nil.
 	topics []string
-	pace   *pace
+	// remarks is the field Topics.Remarks of the sink.
+	remarks func() Remarks
+	pace    *pace
 	// ctx ends when the runner is stopped.
 	ctx    context.Context //nolint:containedctx // for the reads of all rounds
 	cancel context.CancelFunc

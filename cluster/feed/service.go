@@ -5,7 +5,6 @@
 package feed
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -257,7 +256,7 @@ func (s *Service) Statuses() []admin.FeedStatus {
 			x.Runner = n.Internode.Addr().String()
 		}
 		x.LagMS = max(s.opts.Trusted().UnixMilli()-max(x.Resolved, f.Resolved*1000), 0)
-		x.Warning = cmp.Or(warning(f), x.Warning) // a runner of format 10 reports its warning itself
+		x.Warning = sentences(warning(f), x.Warning)
 		if x.Scans = len(f.Scans); f.State != metadata.FeedRunning {
 			x.Error = ""
 		}

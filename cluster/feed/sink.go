@@ -36,7 +36,7 @@ type Busy struct {
 // Error implements error.
 func (b *Busy) Error() string { return b.Reason.Error() }
 
-// ErrForeign says that a topic has the messages of another cluster, or that the sink does not let the feed find that out.
+// ErrForeign says that a topic has the messages of another cluster.
 var ErrForeign = errors.New("a topic belongs to one cluster")
 
 // Target describes a feed to its sink.
@@ -52,11 +52,21 @@ type Target struct {
 	Claims, Unrecorded bool
 }
 
-// Topics is what a sink has found when it was opened. It is empty for a sink without topics.
+// Topics is what a sink has found when it was opened. A sink without topics sets at most Remarks.
 type Topics struct {
 	Found map[string]metadata.Topic
 	// Created lists the topics that were missing.
 	Created []string
+	// Remarks, unless nil, returns the present remarks of the open sink. It does not block, and any goroutine may call it.
+	Remarks func() Remarks
+}
+
+// Remarks is what an operator should know about a sink that works.
+type Remarks struct {
+	// Warnings may have empty texts, which are left out.
+	Warnings []string
+	// Unchecked says which check the sink could not make, or is "".
+	Unchecked string
 }
 
 // Connector opens a connection to a sink outside of the cluster. It blocks until it has one, or until ctx ends.

@@ -36,7 +36,7 @@ func (x *round) open(then func()) {
 		Cluster: x.encoder.Cluster, Feed: x.name, Topics: names, Known: memo.Topics, Claims: memo.Claims, Unrecorded: x.feed.Begun && len(memo.Topics) == 0,
 	}
 	x.sink.Open(target, func(topics Topics, err error) {
-		switch {
+		switch x.remarks = topics.Remarks; {
 		case errors.Is(err, ErrForeign):
 			x.closeSink()
 			x.pause(fmt.Sprintf("%v. Give this feed a topic_prefix and resume it, or take the topics over with ALTER CHANGEFEED %s CLAIM", err, x.name), nil)

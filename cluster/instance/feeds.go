@@ -14,7 +14,7 @@ import (
 func feedSinks(cfg *config.Config, f *Options, log *slog.Logger) (map[string]cluster.FeedSink, error) {
 	all := map[string]cluster.FeedSink{}
 	for name, s := range cfg.FeedSinks {
-		if _, err := s.Read(); err != nil {
+		if _, err := s.Open(); err != nil {
 			log.Warn("The change feeds of a sink wait until its files can be read", slog.String("sink", name), slog.Any("reason", err))
 		}
 		switch {

@@ -29,7 +29,8 @@ func parseSink(block *yaml.Node) (*sinks.Settings, error) {
 	s := new(sinks.Settings)
 	texts := map[string]*string{
 		"webhook": &s.Webhook, "secret_file": &s.SecretFile, "sasl": &s.SASL, "username": &s.Username, "password_file": &s.PasswordFile,
-		"ca_file": &s.CAFile, "certificate_file": &s.CertificateFile, "key_file": &s.KeyFile,
+		"ca_file": &s.CAFile, "certificate_file": &s.CertificateFile, "key_file": &s.KeyFile, "authorization_file": &s.AuthorizationFile,
+		"token_url": &s.TokenURL, "token_ca_file": &s.TokenCAFile, "client_id": &s.ClientID, "client_secret_file": &s.ClientSecretFile, "scope": &s.Scope,
 	}
 	err := eachOption(block, func(name string, value *yaml.Node) (err error) {
 		switch {
@@ -37,9 +38,11 @@ func parseSink(block *yaml.Node) (*sinks.Settings, error) {
 			return errors.New("expected a list of brokers, such as [\"broker:9092\"]")
 		case name == "tls" && value.Decode(&s.TLS) != nil:
 			return errors.New("expected true or false")
+		case name == "extensions" && value.Decode(&s.Extensions) != nil:
+			return errors.New("expected names with their values, such as {logicalCluster: abc}")
 		case texts[name] != nil:
 			*texts[name], err = scalar(value)
-		case name != "kafka" && name != "tls":
+		case name != "kafka" && name != "tls" && name != "extensions":
 			return errUnknownOption
 		}
 		return err

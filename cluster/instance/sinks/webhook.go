@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
+	"crypto/tls"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/feed"
@@ -26,22 +28,21 @@ const SignatureHeader = "X-Helenus-Signature"
 // Webhook returns the connector of a sink that is a webhook.
 func Webhook(s *Settings) feed.Connector {
 	return func(_ context.Context, t feed.Target) (feed.Connection, feed.Topics, error) {
-		a, err := s.Read()
+		files, err := s.Open()
 		if err != nil {
 			return nil, feed.Topics{}, err
 		}
-		return &webhook{url: s.Webhook, feed: t.Feed, secret: []byte(a.Secret), client: &http.Client{
-			Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: a.TLS},
-			// Only the operator's settings say where rows go.
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		}}, feed.Topics{}, nil
+		remarks := func() feed.Remarks { return feed.Remarks{Warnings: []string{files.Warning()}} }
+		return &webhook{url: s.Webhook, feed: t.Feed, files: files, client: HTTPClient(nil)}, feed.Topics{Remarks: remarks}, nil
 	}
 }
 
 type webhook struct {
 	url, feed string
-	secret    []byte
-	client    *http.Client
+	files     *Files
+	// secure holds the TLS settings with which the client was made.
+	secure *tls.Config
+	client *http.Client
 }
 
 // refusing lists the status codes by which a receiver says that it will never take a request.
@@ -80,24 +81,57 @@ func (w *webhook) Send(ctx context.Context, batch []envelope.Message) error {
 		body = append(append(body, batch[i].Value...), ',')
 	}
 	body = append(body[:len(body)-1], "]}"...)
-	mac := hmac.New(sha256.New, w.secret)
-	mac.Write(body)
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, w.url, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
 	r.Header.Set("Content-Type", "application/json")
-	r.Header.Set(SignatureHeader, "sha256="+hex.EncodeToString(mac.Sum(nil)))
+	a := w.files.Read()
+	if a.Secret != "" {
+		mac := hmac.New(sha256.New, []byte(a.Secret))
+		mac.Write(body)
+		r.Header.Set(SignatureHeader, "sha256="+hex.EncodeToString(mac.Sum(nil)))
+	}
+	if a.Authorization != "" {
+		r.Header.Set("Authorization", a.Authorization)
+	}
+	if a.TLS != w.secure {
+		w.Close()
+		w.secure, w.client = a.TLS, HTTPClient(a.TLS)
+	}
+	if err := w.post(r); err != nil {
+		return fmt.Errorf("posting to %s: %w", r.URL.Host, err)
+	}
+	return nil
+}
+
+// post sends a request. Its error has neither the authorization nor the path of the webhook, which is often a secret too.
+func (w *webhook) post(r *http.Request) error {
 	answer, err := w.client.Do(r)
 	if withURL, ok := errors.AsType[*url.Error](err); ok {
-		err = withURL.Err // the path of a webhook is often a secret
+		err = withURL.Err
 	}
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
-	_, _ = io.CopyN(io.Discard, answer.Body, 64<<10) // only so that the connection can be used again
-	return errorOf(answer)
+	words, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10)) // the status decides even if the body breaks off
+	if err = errorOf(answer); err == nil || len(words) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w: %s", err, Quote(words, secretsOf(r)...))
+}
+
+// secretsOf returns the parts of a request that may grant access. Short parts of its URL are ordinary words, such as "rows".
+func secretsOf(r *http.Request) []string {
+	const shortest = 8
+	parts := strings.FieldsFunc(r.URL.RequestURI()+"/"+r.URL.Path, func(c rune) bool { return strings.ContainsRune("/?&=", c) })
+	for _, values := range r.URL.Query() {
+		parts = append(parts, values...)
+	}
+	parts = sliceutil.Filter(append(parts, r.URL.RequestURI()), func(part string) bool { return len(part) >= shortest })
+	_, password, _ := r.BasicAuth()
+	return slices.Concat(parts, []string{password}, strings.Fields(r.Header.Get("Authorization")))
 }
 
 // Close implements feed.Connection.

@@ -39,6 +39,7 @@ func feeds(ctx context.Context, c *call) error {
 				line("Last error", f.LastError)
 			}
 			line("Warning", f.Warning)
+			line("Unchecked", f.Unchecked)
 		}
 	})
 }

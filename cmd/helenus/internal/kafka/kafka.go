@@ -3,17 +3,17 @@
 package kafka
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/sasl/plain"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/helenusdb/helenus/cluster/feed"
 	"github.com/helenusdb/helenus/cluster/feed/envelope"
@@ -28,37 +28,24 @@ const usualBatch, largestBatch = 1_000_000, 64 << 20
 // Connector returns the connector of a sink that is Kafka.
 func Connector(s *sinks.Settings) feed.Connector {
 	return func(ctx context.Context, t feed.Target) (_ feed.Connection, found feed.Topics, _ error) {
-		a, err := s.Read()
+		files, err := s.Open()
 		if err != nil {
 			return nil, found, err
 		}
-		options := []kgo.Opt{
-			kgo.SeedBrokers(s.Brokers...), kgo.ClientID("helenus"), kgo.TransactionalID("helenus." + t.Cluster + "." + t.Feed), kgo.DisableClientMetrics(),
-			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.UnknownTopicRetries(0), kgo.ProducerBatchMaxBytes(largestBatch),
+		c := &connection{
+			target: t, files: files, id: "helenus." + t.Cluster + "." + t.Feed,
+			topics: map[string]*topic{}, headers: []kgo.RecordHeader{{Key: clusterHeader, Value: []byte(t.Cluster)}},
 		}
-		if a.TLS != nil {
-			options = append(options, kgo.DialTLSConfig(a.TLS))
-		}
-		switch login := (scram.Auth{User: s.Username, Pass: a.Secret}); s.SASL {
-		case "plain":
-			options = append(options, kgo.SASL(plain.Auth{User: s.Username, Pass: a.Secret}.AsMechanism()))
-		case "scram-sha-256":
-			options = append(options, kgo.SASL(login.AsSha256Mechanism()))
-		case "scram-sha-512":
-			options = append(options, kgo.SASL(login.AsSha512Mechanism()))
-		}
-		client, err := kgo.NewClient(options...)
-		if err != nil {
+		if c.client, err = newClient(ctx, s, files, c.id); err != nil {
 			return nil, found, err
 		}
-		c := &connection{client: client, topics: map[string]*topic{}, headers: []kgo.RecordHeader{{Key: clusterHeader, Value: []byte(t.Cluster)}}}
 		// Getting the producer's id makes the broker refuse all earlier producers of the feed.
 		err = c.within(ctx, func() error {
-			if err := client.Ping(ctx); err != nil {
-				return err
+			if err := c.client.Ping(ctx); err != nil {
+				return during(err, "connecting to %s", strings.Join(s.Brokers, ", "))
 			}
-			if _, _, err := client.ProducerID(ctx); err != nil {
-				return err
+			if _, _, err := c.client.ProducerID(ctx); err != nil {
+				return during(err, "taking the transactional id %s", c.id)
 			}
 			found, err = c.openTopics(ctx, t)
 			return err
@@ -67,15 +54,24 @@ func Connector(s *sinks.Settings) feed.Connector {
 			c.Close()
 			return nil, found, err
 		}
+		c.review(ctx)
+		found.Remarks = func() feed.Remarks { return *c.remarks.Load() }
 		return c, found, nil
 	}
 }
 
 type connection struct {
 	client *kgo.Client
+	target feed.Target
+	files  *sinks.Files
+	// id is the transactional id.
+	id string
 	// topics has the topics both by the names that the feed has for them and by their names in Kafka.
 	topics  map[string]*topic
 	headers []kgo.RecordHeader
+	// remarks is what the last review has found, and reviewed is its time.
+	remarks  atomic.Pointer[feed.Remarks]
+	reviewed time.Time
 }
 
 // Close implements feed.Connection. The next producer of the feed aborts a transaction that is still open.
@@ -94,8 +90,9 @@ func (c *connection) within(ctx context.Context, work func() error) error {
 // Send implements feed.Connection.
 func (c *connection) Send(ctx context.Context, batch []envelope.Message) error {
 	return c.within(ctx, func() error {
+		c.review(ctx)
 		if err := c.client.BeginTransaction(); err != nil {
-			return err
+			return during(err, "beginning a transaction of %s", c.id)
 		}
 		for len(batch) > 0 {
 			n := together(batch)
@@ -104,7 +101,7 @@ func (c *connection) Send(ctx context.Context, batch []envelope.Message) error {
 			}
 			batch = batch[n:]
 		}
-		return c.client.EndTransaction(ctx, kgo.TryCommit)
+		return during(c.client.EndTransaction(ctx, kgo.TryCommit), "committing a transaction of %s", c.id)
 	})
 }
 
@@ -133,15 +130,19 @@ func (c *connection) produce(ctx context.Context, messages []envelope.Message) e
 		}
 		records = append(records, made...)
 	}
-	results := c.client.ProduceSync(ctx, records...)
-	for _, r := range results {
+	var err error
+	for _, r := range c.client.ProduceSync(ctx, records...) {
 		if slices.ContainsFunc(refusing, func(e error) bool { return errors.Is(r.Err, e) }) {
 			return &feed.Refusal{Reason: r.Err}
 		}
+		if err == nil && r.Err != nil {
+			err = during(r.Err, "writing to partition %d of the topic %s", r.Record.Partition, r.Record.Topic)
+		}
 	}
-	err := results.FirstErr()
-	for _, r := range records {
-		err = cmp.Or(err, c.topics[r.Topic].note(r))
+	for i := 0; err == nil && i < len(records); i++ {
+		r, t := records[i], c.topics[records[i].Topic]
+		err = c.checkGap(ctx, t, r)
+		t.ends[r.Partition] = max(t.ends[r.Partition], r.Offset+1)
 	}
 	return err
 }

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/helenusdb/helenus/cluster/feed"
@@ -28,18 +27,8 @@ type topic struct {
 	// leaders has the broker of each partition. ends has the offset behind the last record of each partition into which the feed writes.
 	leaders []int32
 	ends    []int64
-	// watched is true if the feed must notice that somebody else writes to the topic.
+	// watched is true if the feed must notice that another cluster writes to the topic. It becomes false if the feed may not read.
 	watched bool
-}
-
-// note takes the offset of a record that has been produced.
-func (t *topic) note(r *kgo.Record) error {
-	// The end of the previous transaction takes one offset. The next connection finds out who has written anything beyond that.
-	if t.watched && r.Offset > t.ends[r.Partition]+1 {
-		return fmt.Errorf("another producer has written to the topic %s", t.name)
-	}
-	t.ends[r.Partition] = max(t.ends[r.Partition], r.Offset+1)
-	return nil
 }
 
 // openTopics finds or creates the topics of a feed, and checks that they are not those of another cluster.
@@ -52,14 +41,14 @@ func (c *connection) openTopics(ctx context.Context, target feed.Target) (feed.T
 			t, created, err = c.openTopic(ctx, name[:dot]+"-"+name[dot+1:], i == 0)
 		}
 		if err != nil {
-			return all, fmt.Errorf("topic %s: %w", name, err)
+			return all, err
 		}
 		id, old := fmt.Sprintf("%x", t.id), target.Known[name]
 		if old.ID == id { // a row must stay in its partition, even if the topic has got further ones
 			t.ends = t.ends[:min(len(t.ends), old.Partitions)]
 		}
 		if t.watched = i == 0; !target.Claims && (t.watched || old.ID != id) {
-			if err := c.checkOwner(ctx, t, target.Cluster, old.ID == id || target.Unrecorded); err != nil {
+			if err := c.checkOwner(ctx, t); err != nil {
 				return all, err
 			}
 		}
@@ -78,21 +67,16 @@ func (c *connection) openTopic(ctx context.Context, name string, single bool) (t
 			return t, created, nil
 		}
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {
-			if err = c.create(ctx, name, single); err == nil {
+			if err = during(c.create(ctx, name, single), "creating the topic %s", name); err == nil {
 				created = true
 			}
 		}
 		// The brokers need a moment until all of them know a new topic and its leaders.
 		if err != nil && !kerr.IsRetriable(err) && !errors.Is(err, kerr.TopicAlreadyExists) || backoff.Sleep(ctx, pause.Next()) != nil {
-			return nil, false, errors.Join(err, ctx.Err())
+			return nil, false, cmp.Or(err, during(ctx.Err(), "waiting for the new topic %s", name))
 		}
 	}
 }
-
-var (
-	errAnswer   = errors.New("the broker's answer lacks the topic")
-	errCollides = errors.New("another topic has the same name, except for dots and underscores")
-)
 
 // describe returns the metadata of some topics, in any order.
 func (c *connection) describe(ctx context.Context, names ...string) ([]kmsg.MetadataResponseTopic, error) {
@@ -100,13 +84,15 @@ func (c *connection) describe(ctx context.Context, names ...string) ([]kmsg.Meta
 	about.Topics = sliceutil.Map(names, func(name string) kmsg.MetadataRequestTopic { return kmsg.MetadataRequestTopic{Topic: &name} })
 	found, err := about.RequestWith(ctx, c.client)
 	if err != nil || len(found.Topics) != len(names) {
-		return nil, cmp.Or(err, errAnswer)
+		return nil, during(cmp.Or(err, errAnswer), "describing the topics %.500s", strings.Join(names, ", "))
 	}
 	for _, t := range found.Topics {
-		err = cmp.Or(err, kerr.ErrorForCode(t.ErrorCode))
+		err = cmp.Or(err, during(kerr.ErrorForCode(t.ErrorCode), "describing the topic %s", nameOf(t)))
 	}
 	return found.Topics, err
 }
+
+func nameOf(t kmsg.MetadataResponseTopic) string { return *cmp.Or(t.Topic, new("")) }
 
 // checkTopics returns an error if a topic has been deleted since the connection was opened, even if it exists again.
 func (c *connection) checkTopics(ctx context.Context) error {
@@ -115,8 +101,10 @@ func (c *connection) checkTopics(ctx context.Context) error {
 		ids[t.name] = t.id
 	}
 	found, err := c.describe(ctx, slices.Collect(maps.Keys(ids))...)
-	if err == nil && slices.ContainsFunc(found, func(t kmsg.MetadataResponseTopic) bool { return t.Topic == nil || t.TopicID != ids[*t.Topic] }) {
-		return errors.New("a topic has been deleted and created again")
+	for _, t := range found {
+		if err == nil && t.TopicID != ids[nameOf(t)] {
+			return fmt.Errorf("the topic %s has been deleted and created again", nameOf(t))
+		}
 	}
 	return err
 }
@@ -125,7 +113,7 @@ func (c *connection) checkTopics(ctx context.Context) error {
 func (c *connection) ask(ctx context.Context, name string) (*topic, error) {
 	found, err := c.describe(ctx, name)
 	if err != nil || len(found[0].Partitions) == 0 {
-		return nil, cmp.Or(err, error(kerr.LeaderNotAvailable))
+		return nil, cmp.Or(err, during(kerr.LeaderNotAvailable, "describing the topic %s", name))
 	}
 	partitions := slices.SortedFunc(slices.Values(found[0].Partitions), func(a, b kmsg.MetadataResponseTopicPartition) int { return cmp.Compare(a.Partition, b.Partition) })
 	t := &topic{name: name, id: found[0].TopicID, leaders: sliceutil.Map(partitions, func(p kmsg.MetadataResponseTopicPartition) int32 { return p.Leader })}
@@ -147,13 +135,13 @@ func (c *connection) offsets(ctx context.Context, t *topic, timestamp int64) ([]
 	}
 	listed, err := list.RequestWith(ctx, c.client)
 	if err != nil {
-		return nil, err
+		return nil, during(err, "listing the offsets of the topic %s", t.name)
 	}
 	offsets := make([]int64, len(t.leaders))
 	for _, topic := range listed.Topics {
 		for _, p := range topic.Partitions {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
-				return nil, err
+				return nil, during(err, "listing the offsets of partition %d of the topic %s", p.Partition, t.name)
 			}
 			if p.Partition >= 0 && int(p.Partition) < len(offsets) {
 				offsets[p.Partition] = p.Offset
@@ -178,5 +166,5 @@ func (c *connection) create(ctx context.Context, name string, single bool) error
 	if why := created.Topics[0].ErrorMessage; why != nil && strings.Contains(*why, " collides ") {
 		return errCollides
 	}
-	return kerr.ErrorForCode(created.Topics[0].ErrorCode)
+	return brokerError(created.Topics[0].ErrorCode, created.Topics[0].ErrorMessage)
 }
