@@ -22,6 +22,8 @@ EARLIER_CHART ?= eac56afa
 
 # make versions runs this build beside each of these earlier releases.
 RELEASED ?= eac56afa 11f918d7
+# It also upgrades the running change feeds of these builds.
+WITH_FEEDS ?= 11f918d7 ba541cb4
 
 NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year model indexes powercuts sweep hurried abuse multiply instructions \
 	clients tutorial sstables encryption stores feeds medusa migrate versions alerts
@@ -168,11 +170,13 @@ badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks o
 	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -upgrade
 	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -seeds $(WEEKS) $(WEEKFLAGS)
 
-versions: build $(RELEASED:%=.cache/helenus-%) ## the manual of each commit in RELEASED against this build, and the tools of each version against the nodes of the other (needs Linux and git)
+versions: build $(addprefix .cache/helenus-,$(RELEASED) $(WITH_FEEDS)) ## the manuals, tools, nodes and running feeds of earlier releases against this build (needs Linux, git, Java and Maven)
 	@code=0; for commit in $(RELEASED); do \
 		echo "release $$commit"; mkdir -p .cache/manual-$$commit && git archive $$commit README.md docs | tar -x -C .cache/manual-$$commit && \
 		HELENUS_BIN=$(CURDIR)/$(BIN) EARLIER_BIN=$(CURDIR)/.cache/helenus-$$commit EARLIER_MANUAL=$(CURDIR)/.cache/manual-$$commit \
 		$(GO) -C integration test -tags outside ./pages -run TestVersions -count=1 -timeout 60m -v || code=1; \
+	done; for commit in $(WITH_FEEDS); do \
+		echo "feeds of $$commit"; HELENUS_BIN=$(CURDIR)/$(BIN) EARLIER_BIN=$(CURDIR)/.cache/helenus-$$commit integration/feeds/run.sh || code=1; \
 	done; exit $$code
 
 .cache/helenus-%:
@@ -243,10 +247,10 @@ alerts: ## promtool tests the alert rules of docs/alerts.yaml (needs promtool or
 encryption: build ## Vault, age, a reader in Python and Cassandra judge encrypted nodes and backups (needs Linux with apt-get, micromamba, Python 3, Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./encryption/run.sh
 
-stores: build ## backups into a directory, a real S3 server and Azure's emulator (needs Linux, micromamba and Node.js)
+stores: build ## backups into a directory, a real S3 server and Azure's emulator, and profiles of AWS against boto3 (needs Linux, micromamba, Node.js and Python 3)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./encryption/stores.sh
 
-feeds: build ## a real Kafka, Kafka Connect and Debezium's transform judge the change feeds and their page (needs Java and Maven)
+feeds: build ## real brokers of Kafka, Kafka Connect and Debezium's transform judge the change feeds and their page (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./feeds/run.sh
 
 medusa: build ## cassandra-medusa backs up and restores a node and a ring of three (needs Python 3)

@@ -54,6 +54,9 @@ public final class KeyedSink extends SinkConnector {
     @Override
     public void put(Collection<SinkRecord> records) {
       for (SinkRecord record : records) {
+        if (!record.keySchema().name().endsWith(".Key")) {
+          throw new IllegalArgumentException("This is no row: " + record);
+        }
         rows.compute((Struct) record.key(), (key, old) -> (Struct) record.value());
       }
       try {

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -25,7 +26,7 @@ func Java(args ...string) *exec.Cmd {
 	return exec.Command("java", append([]string{"-Xmx400m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes}, args...)...)
 }
 
-// Broker is an Apache Kafka of one node on 127.0.0.1.
+// Broker is a node of Apache Kafka on 127.0.0.1. It is a cluster of its own, unless its settings name other voters.
 type Broker struct {
 	// Address is where the broker takes clients without a login.
 	Address string
@@ -85,6 +86,12 @@ func (b *Broker) Start() error {
 		}
 	}
 	return nil
+}
+
+// Stop ends the broker after it has handed over its partitions.
+func (b *Broker) Stop() {
+	_ = b.process.Process.Signal(syscall.SIGTERM) // it may have ended
+	_ = b.process.Wait()                          // the error tells only of the signal
 }
 
 // Kill ends the broker as a crash does.

@@ -7,6 +7,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // columns has, for each CQL type, a literal and the Java value that a connector must get for it.
@@ -45,6 +49,8 @@ var columns = []struct{ kind, literal, java string }{
 	{"vector<float, 2>", "[1, 0.5]", "[1.0, 0.5]"},
 }
 
+func isRange(r *kgo.Record) bool { return strings.Contains(string(r.Value), `"op":"m"`) }
+
 // TestDebeziumUnwraps passes the records of each CQL type through Kafka's converter and Debezium's transform.
 func TestDebeziumUnwraps(t *testing.T) {
 	b := startBroker(t, BrokerOptions{})
@@ -62,8 +68,12 @@ func TestDebeziumUnwraps(t *testing.T) {
 	want = append(want, "k=Integer 2", "c=Integer 3", "n=Long 5", "k=Integer 2", "s=Long 6", "deleted Struct{k=1}")
 	s.query("DELETE FROM k.t WHERE k = 1")
 	all := s.read(b, "f", "t")
+	// Without the manual's filter, a range must be the deletion of a key that no row has.
+	s.query("DELETE FROM k.n WHERE k = 2", "ALTER CHANGEFEED f RESCAN")
+	rescanned := s.read(b, "f", "n")
+	records, want = slices.Concat(records, all[len(all)-2:], sliceutil.Filter(rescanned, isRange)[:1]), append(want, "deleted Struct{}")
 	var input strings.Builder
-	for _, r := range append(records, all[len(all)-2:]...) {
+	for _, r := range records {
 		fmt.Fprintf(&input, "%s\t%s\n", r.Key, r.Value)
 	}
 	var said strings.Builder

@@ -4,14 +4,16 @@ package feeds
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -37,6 +39,16 @@ func startBroker(t *testing.T, o BrokerOptions) *Broker {
 }
 
 func sinkOf(b *Broker) string { return fmt.Sprintf("feed_sinks: {events: {kafka: [%q]}}", b.Address) }
+
+// tool runs one of Kafka's tools, and returns its output.
+func (s *site) tool(b *Broker, name, args string) string {
+	s.Helper()
+	out, err := Java(strings.Fields("org.apache.kafka.tools." + name + " --bootstrap-server " + b.Address + " " + args)...).CombinedOutput()
+	if err != nil {
+		s.Fatalf("%v\n%s", err, out)
+	}
+	return string(out)
+}
 
 // mark is a resolved mark in Kafka.
 type mark struct {
@@ -112,22 +124,8 @@ func (s *site) writeUntil(ctx context.Context, session *gocql.Session, answered 
 func TestTopicEqualsTable(t *testing.T) {
 	b := startBroker(t, BrokerOptions{})
 	s := newSite(t, 3, sinkOf(b))
-	s.query(keyspace(3), "CREATE TABLE k.t (p int, c int, v int, PRIMARY KEY (p, c))")
-	session, err := gocql.NewCluster(s.Host(0), s.Host(1), s.Host(2)).CreateSession()
-	s.must(err)
-	defer start.CloseSession(session)
-	ctx, stop := context.WithCancel(t.Context())
-	var writer sync.WaitGroup
-	var answered atomic.Int64
-	defer writer.Wait()
-	defer stop()
-	writer.Go(func() { s.writeUntil(ctx, session, &answered) })
-	goOn := func() {
-		want := answered.Load() + 300
-		harness.AwaitSuccess(s, func() error {
-			return map[bool]error{true: errors.New("the writes stand still")}[answered.Load() < want]
-		})
-	}
+	s.query(keyspace(3), "CREATE TABLE k.t"+rowColumns)
+	goOn, stop := s.keepWriting()
 	goOn()
 	s.query("CREATE CHANGEFEED f FOR k.t INTO 'events' WITH initial_scan = true AND envelope = 'row'")
 	for _, fault := range []struct{ begin, end func(int) error }{{s.Kill, func(i int) error { return s.Restart(i) }}, {s.Pause, s.Resume}} {
@@ -146,7 +144,6 @@ func TestTopicEqualsTable(t *testing.T) {
 	s.must(b.Start())
 	goOn()
 	stop()
-	writer.Wait()
 
 	// Kafka compacts only the segments before the newest one, so a last write to each partition follows after a while.
 	time.Sleep(3 * time.Second)
@@ -160,26 +157,10 @@ func TestTopicEqualsTable(t *testing.T) {
 		}
 		return nil
 	})
-	topic := map[string]string{}
-	for _, r := range records {
-		if topic[string(r.Key)] = string(r.Value); r.Value == nil {
-			delete(topic, string(r.Key))
-		}
-	}
-	var table []string
-	rows := session.Query("SELECT JSON * FROM k.t").Consistency(gocql.All).Iter()
-	for row := ""; rows.Scan(&row); {
-		table = append(table, strings.ReplaceAll(row, " ", ""))
-	}
-	s.must(rows.Close())
-	slices.Sort(table)
-	if got := slices.Sorted(maps.Values(topic)); len(table) < 200 || !slices.Equal(got, table) {
-		t.Errorf("the topic has\n%s\nand the table has\n%s", got, table)
-	}
-	t.Logf("after %d statements, the compacted topic has %d records, and the table has %d rows", answered.Load(), len(records), len(table))
+	s.expectEqual("t", records)
 }
 
-// TestLogins sends through TLS with each mechanism of SASL, and with a wrong password and a wrong authority.
+// TestLogins sends through TLS with each mechanism of SASL that Apache Kafka has, and with a wrong password and a wrong authority.
 func TestLogins(t *testing.T) {
 	files, port := &site{T: t}, spareport.Number(t)
 	identity, err := start.Identity()
@@ -190,7 +171,8 @@ func TestLogins(t *testing.T) {
 		Listeners: ",SASL_SSL://127.0.0.1:" + port,
 		Format:    []string{"--add-scram", "SCRAM-SHA-256=[name=ann,password=secret]", "--add-scram", "SCRAM-SHA-512=[name=ann,password=secret]"},
 		Settings: strings.Join([]string{
-			"ssl.keystore.type=PEM", "ssl.keystore.location=" + pem, "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+			"ssl.keystore.type=PEM", "ssl.keystore.location=" + pem, "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER", "connections.max.reauth.ms=3600000",
+			`listener.name.sasl_ssl.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";`,
 			`listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_ann="secret";`,
 			"listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;",
 			"listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;",
@@ -200,7 +182,18 @@ func TestLogins(t *testing.T) {
 		"plain": {"plain", pem, password}, "short": {"scram-sha-256", pem, password}, "long": {"scram-sha-512", pem, password},
 		"guess": {"plain", pem, files.file("password", "guess")}, "stranger": {"plain", files.file("stranger.pem", stranger), password},
 	}
-	yaml := "feed_sinks:\n"
+	// The broker takes tokens without a signature, and ends each session together with its token.
+	var tokens atomic.Int32
+	issuer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		const seconds = 10
+		encode := base64.RawURLEncoding.EncodeToString
+		claims := fmt.Appendf(nil, `{"sub": "ann", "jti": "%d", "exp": %d}`, tokens.Add(1), time.Now().Unix()+seconds)
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"access_token": "%s.%s.", "expires_in": %d}`, encode([]byte(`{"alg": "none"}`)), encode(claims), seconds)
+	}))
+	defer issuer.Close()
+	yaml := fmt.Sprintf("feed_sinks:\n  oauth: {kafka: ['127.0.0.1:%s'], sasl: oauthbearer, ca_file: %q, token_url: %q, client_id: ann, client_secret_file: %q, extensions: {pool: p}}\n",
+		port, pem, issuer.URL, password)
 	for name, x := range sinks {
 		yaml += fmt.Sprintf("  %s: {kafka: ['127.0.0.1:%s'], sasl: %s, ca_file: %q, username: ann, password_file: %q}\n", name, port, x[0], x[1], x[2])
 	}
@@ -209,8 +202,10 @@ func TestLogins(t *testing.T) {
 	for name := range sinks {
 		s.query(fmt.Sprintf("CREATE CHANGEFEED %s FOR k.t INTO '%[1]s'", name))
 	}
+	s.query("CREATE CHANGEFEED oauth FOR k.t INTO 'oauth'")
+	harness.Await(s, "the first token has expired", func() bool { return tokens.Load() >= 3 })
 	s.query("INSERT INTO k.t (k) VALUES (1)")
-	for _, name := range []string{"plain", "short", "long"} {
+	for _, name := range []string{"plain", "short", "long", "oauth"} {
 		if records := s.read(b, name, "t"); len(records) == 0 || string(records[0].Key) != `{"k":1}` {
 			t.Errorf("the feed %s has sent %v", name, records)
 		}

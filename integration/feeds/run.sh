@@ -9,5 +9,7 @@ export KAFKA_JARS=$cache/kafka
 	mvn -q -B -Dmaven.repo.local="$cache/m2" dependency:copy-dependencies -DoutputDirectory="$KAFKA_JARS"
 	touch "$KAFKA_JARS/.complete"
 }
-go test -tags outside -count=1 -timeout 30m -v "$@" .
+# make versions names an earlier release, and needs only its upgrade.
+[ -z "${EARLIER_BIN-}" ] || exec go test -tags outside -count=1 -timeout 30m -v -run TestUpgrade .
+go test -tags outside -count=1 -timeout 45m -v -skip TestUpgrade "$@" .
 go test -count=1 -timeout 30m -v -run TestPages/feeds ../pages

@@ -26,8 +26,13 @@ type site struct {
 
 // newSite starts a ring with the given cassandra.yaml and further flags.
 func newSite(t *testing.T, nodes int, yaml string, flags ...string) *site {
+	return newSiteOf(t, "", nodes, yaml, flags...)
+}
+
+// newSiteOf is newSite with the program of another release.
+func newSiteOf(t *testing.T, program string, nodes int, yaml string, flags ...string) *site {
 	s := &site{T: t}
-	ring, err := start.NewRing(nodes, append(flags, "--config", s.file("cassandra.yaml", yaml))...)
+	ring, err := start.NewRingFrom(program, make([][]string, nodes), append(flags, "--config", s.file("cassandra.yaml", yaml))...)
 	s.must(err)
 	s.Ring = ring
 	t.Cleanup(func() { s.must(ring.Stop()) })

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestTopics lets a feed meet topics whose names collide, that get further partitions, that are lost, and that belong to another cluster.
+// TestTopics lets a feed meet topics whose names collide, that get further partitions, that are lost, that forget, and that belong to another cluster.
 func TestTopics(t *testing.T) {
 	b := startBroker(t, BrokerOptions{})
 	create := func() *site {
@@ -30,11 +30,6 @@ func TestTopics(t *testing.T) {
 			t.Fatalf("the topic %s.k.%s has %v, but should have %d rows", feed, table, places, want)
 		}
 	}
-	tool := func(args string) {
-		if out, err := Java(strings.Fields("org.apache.kafka.tools.TopicCommand --bootstrap-server " + b.Address + " " + args)...).CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
-	}
 	s := create()
 	for p := range 20 {
 		s.query(fmt.Sprintf("INSERT INTO k.w (p, c, s) VALUES (%d, 1, 1)", p), "INSERT INTO k.w_static (p) VALUES (1)")
@@ -45,14 +40,18 @@ func TestTopics(t *testing.T) {
 		t.Errorf("%v\n%s", err, out)
 	}
 
-	tool("--alter --topic f.k.w --partitions 7")
+	s.tool(b, "TopicCommand", "--alter --topic f.k.w --partitions 7")
 	s.query("ALTER CHANGEFEED f PAUSE", "ALTER CHANGEFEED f RESCAN", "ALTER CHANGEFEED f RESUME")
 	expect(s, "f", "w", 20)
-	tool("--delete --topic f.k.w")
+	s.tool(b, "TopicCommand", "--delete --topic f.k.w")
 	s.says("nodetool -h HOST feeds", "were lost: f.k.w")
 	expect(s, "f", "w", 20)
 	s.query("DROP CHANGEFEED f", "CREATE CHANGEFEED f FOR k.w INTO 'events'")
 	expect(s, "f", "w", 20)
+
+	s.tool(b, "TopicCommand", "--create --topic g.k.w")
+	s.query("CREATE CHANGEFEED g FOR k.w INTO 'events'")
+	s.says("nodetool -h HOST checkup", "the topic g.k.w (retention.ms=604800000)")
 
 	staging := create()
 	staging.query("INSERT INTO k.w (p, c) VALUES (100, 1)")

@@ -2,6 +2,7 @@ package start
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -17,10 +18,12 @@ import (
 // Ring is a cluster of nodes, each a process of its own at 127.A.B.1, 127.A.B.2 and so on.
 type Ring struct {
 	Nodes []*Node
-	dir   string
-	env   [][]string // additional environment of each node
-	args  []string
-	net   string // 127.A.B
+	// Program, unless "", is what nodes start from in place of this build.
+	Program string
+	dir     string
+	env     [][]string // additional environment of each node
+	args    []string
+	net     string // 127.A.B
 	// attached says that the nodes were not started by this package.
 	attached bool
 	// processes holds the *os.Process of each node, also while it starts.
@@ -39,7 +42,10 @@ const (
 func NewRing(n int, args ...string) (*Ring, error) { return NewRingOf(make([][]string, n), args...) }
 
 // NewRingOf is NewRing with additional environment variables for each node.
-func NewRingOf(env [][]string, args ...string) (*Ring, error) {
+func NewRingOf(env [][]string, args ...string) (*Ring, error) { return NewRingFrom("", env, args...) }
+
+// NewRingFrom is NewRingOf with a value for Ring.Program.
+func NewRingFrom(program string, env [][]string, args ...string) (*Ring, error) {
 	if _, err := build(); err != nil {
 		return nil, err
 	}
@@ -49,7 +55,7 @@ func NewRingOf(env [][]string, args ...string) (*Ring, error) {
 	}
 	pid := os.Getpid()
 	n := len(env)
-	r := &Ring{dir: dir, env: env, args: args, net: fmt.Sprintf("127.%d.%d", 16+pid/250%200, pid%250+1)}
+	r := &Ring{Program: program, dir: dir, env: env, args: args, net: fmt.Sprintf("127.%d.%d", 16+pid/250%200, pid%250+1)}
 	if k := rings.Add(1); k > 1 {
 		r.net = fmt.Sprintf("127.%d.%d", 216+k%32, (pid+int(k)/32*97)%250+1) // an earlier ring may still run
 	}
@@ -87,7 +93,7 @@ func (r *Ring) start(i int, args ...string) (*Node, error) {
 	}
 	host := r.Host(i)
 	n := &Node{log: &bytes.Buffer{}, done: make(chan error, 1)}
-	n.cmd = exec.Command(bin, append([]string{
+	n.cmd = exec.Command(cmp.Or(r.Program, bin), append([]string{
 		"start", "--data-dir", filepath.Join(work, "data"), "--listen-address", host, "--port", ringCQL, "--internode-address", host,
 		"--internode-port", ringInternode, "--seeds", r.Host(0), "--admin-address", host, "--admin-port", ringAdmin, "--ready-file", ready,
 	}, slices.Concat(r.args, args)...)...)
