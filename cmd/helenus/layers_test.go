@@ -35,9 +35,10 @@ var allowedImports = map[string]string{
 		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
 		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka cluster/instance/outside " +
 		"cmd/helenus/internal/objectstore",
-	"cmd/helenus/internal/objectstore": "storage/vfs",
+	"cmd/helenus/internal/objectstore": "storage/vfs cmd/helenus/internal/awskeys",
+	"cmd/helenus/internal/awskeys":     "",
 
-	"cmd/helenus/internal/kafka":      "cluster/feed cluster/feed/envelope cluster/instance/sinks cluster/metadata cql/token",
+	"cmd/helenus/internal/kafka":      "cluster/feed cluster/feed/envelope cluster/instance/sinks cluster/metadata cql/token cmd/helenus/internal/awskeys",
 	"cmd/helenus/internal/management": "cluster cluster/admin cluster/ring cql cql/certs storage/vfs",
 	"cmd/helenus/internal/cqlsh": "cmd/helenus/internal/cqlsh/csvcopy cql cql/certs cql/client cql/client/display cql/client/remote cql/client/script " +
 		"internal/textfile cql/types cql/wire parser/complete",
