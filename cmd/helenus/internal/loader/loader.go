@@ -72,13 +72,12 @@ func (in *input) load(ctx context.Context, o Options) (Counts, error) {
 	t, readers := in.table, in.readers
 	sessions := make([]*session, o.Connections)
 	for i := range sessions {
-		c, err := client.Dial(ctx, o.Nodes[i%len(o.Nodes)], o.Client)
+		s, err := openSession(ctx, o.Nodes, i, o.Client)
 		if err != nil {
 			return Counts{}, err
 		}
-		defer c.Close()
-		defer context.AfterFunc(ctx, c.Close)()
-		sessions[i] = &session{conn: c, level: o.Consistency, caution: in.caution, prepared: map[string][]byte{}}
+		defer s.Close()
+		sessions[i], s.level, s.caution = s, o.Consistency, in.caution
 	}
 	to, err := matchTable(sessions[0], t, &o)
 	if err == nil {

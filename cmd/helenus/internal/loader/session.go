@@ -1,9 +1,9 @@
 package loader
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
@@ -13,9 +13,12 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// session is a connection with its prepared statements.
+// session is a connection with its prepared statements. It moves to the next node when a request fails.
 type session struct {
+	// dial connects to the next node that accepts clients, and also returns the function that closes the connection.
+	dial     func() (*client.Conn, func(), error)
 	conn     *client.Conn
+	close    func()
 	level    cql.Consistency
 	prepared map[string][]byte
 	caution  *caution // may be nil
@@ -29,6 +32,38 @@ const (
 	maxTries    = 8
 )
 
+// openSession connects to one of the nodes, beginning with the one at the position "next". Its connections end with ctx.
+func openSession(ctx context.Context, nodes []string, next int, o client.Options) (*session, error) {
+	s := &session{level: cql.One, close: func() {}}
+	s.dial = func() (c *client.Conn, _ func(), err error) {
+		for range nodes {
+			c, err = client.Dial(ctx, nodes[next%len(nodes)], o)
+			if next++; err == nil {
+				stop := context.AfterFunc(ctx, c.Close)
+				return c, func() { stop(); c.Close() }, nil
+			} else if !client.Transient(err) {
+				break
+			}
+		}
+		return nil, nil, err
+	}
+	return s, s.move()
+}
+
+// move replaces the connection. After an error, the session keeps the old one.
+func (s *session) move() error {
+	c, end, err := s.dial()
+	if err == nil {
+		s.close()
+		s.conn, s.close = c, end
+	}
+	s.prepared = map[string][]byte{}
+	return err
+}
+
+// Close closes the current connection.
+func (s *session) Close() { s.close() }
+
 func (s *session) work(jobs <-chan []step) error {
 	for job := range jobs {
 		for _, do := range job {
@@ -40,22 +75,19 @@ func (s *session) work(jobs <-chan []step) error {
 	return nil
 }
 
-// run executes a statement, and retries it while the cluster is busy. After a timeout, run retries only an idempotent statement.
+// run executes a statement, and retries it on the next node while nodes are busy or sick. After a timeout, run retries only an idempotent statement.
 func (s *session) run(text string, values [][]byte, timestamp int64, idempotent bool) (client.Result, error) {
-	again := []cql.ErrorCode{cql.CodeUnprepared, cql.CodeOverloaded, cql.CodeUnavailable}
-	if idempotent {
-		again = append(again, cql.CodeReadTimeout, cql.CodeWriteTimeout)
-	}
 	pause := backoff.Pause{First: 100 * time.Millisecond, Most: time.Minute}
 	for try := 0; ; try++ {
 		res, err := s.execute(text, values, timestamp)
 		if err == nil {
 			return res, nil
 		}
-		if e, ok := errors.AsType[*cql.Error](err); !ok || try == maxTries-1 || !slices.Contains(again, e.Code) {
+		again := try < maxTries-1 && (client.NotApplied(err) || idempotent && client.Transient(err))
+		// If no node takes a new connection, the old one is of use only if it has brought an answer.
+		if _, answered := errors.AsType[*cql.Error](err); !again || s.move() != nil && !answered {
 			return res, fmt.Errorf("%s: %w", text, err)
 		}
-		delete(s.prepared, text)
 		time.Sleep(pause.Next())
 	}
 }

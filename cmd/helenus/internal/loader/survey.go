@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
@@ -34,13 +33,11 @@ func surveyCluster(ctx context.Context, o *Options) (*survey, error) {
 
 // ask adds the answers of one node.
 func (v *survey) ask(ctx context.Context, address string, o client.Options) error {
-	c, err := client.Dial(ctx, address, o)
+	s, err := openSession(ctx, []string{address}, 0, o)
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	defer context.AfterFunc(ctx, c.Close)()
-	s := &session{conn: c, level: cql.One, prepared: map[string][]byte{}}
+	defer s.Close()
 	// The first column of each query is a UUID.
 	each := func(query string, more int, visit func(schema.UUID, [][]byte)) error {
 		res, err := s.run(query, nil, row.NoTimestamp, true)

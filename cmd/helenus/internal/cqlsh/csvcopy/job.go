@@ -101,18 +101,6 @@ func quoted(names []string) string {
 	return strings.Join(sliceutil.Map(names, cql.QuoteIdent), ", ")
 }
 
-// transient reports whether a request may succeed if it is sent again.
-func transient(err error) bool {
-	e, ok := errors.AsType[*cql.Error](err)
-	return !ok || notApplied(err) || e.Code == cql.CodeReadTimeout || e.Code == cql.CodeWriteTimeout
-}
-
-// notApplied reports whether the server refused a request for a temporary reason, before the request had any effect.
-func notApplied(err error) bool {
-	return slices.ContainsFunc([]cql.ErrorCode{cql.CodeUnavailable, cql.CodeOverloaded, cql.CodeBootstrapping, cql.CodeUnprepared},
-		func(code cql.ErrorCode) bool { return remote.Refused(err, code) })
-}
-
 // backOff waits after a failed attempt. Attempts are numbered from 1. It returns false if ctx ends first.
 func backOff(ctx context.Context, attempt int) bool {
 	return backoff.Sleep(ctx, 100*time.Millisecond<<min(attempt, 7)) == nil

@@ -172,7 +172,7 @@ func (r *reader) readAll(ctx context.Context, pages chan<- page) error {
 func (r *reader) read(ctx context.Context) (pg page, more bool, err error) {
 	res, err := r.fetch(ctx)
 	for attempt := 1; err != nil; attempt++ {
-		if r.close(); attempt >= r.attempts || !transient(err) || !backOff(ctx, attempt) {
+		if r.close(); attempt >= r.attempts || !client.Transient(err) || !backOff(ctx, attempt) {
 			return page{}, false, err
 		}
 		res, err = r.fetch(ctx)

@@ -88,7 +88,7 @@ func (w *writer) write(ctx context.Context, c *chunk) {
 		last := attempt >= w.attempts
 		if err == nil {
 			batches = w.send(c, batches, attempt, last)
-		} else if last || !transient(err) {
+		} else if last || !client.Transient(err) {
 			if !converted {
 				for i := range c.records {
 					batches = append(batches, []row{{index: i}})
@@ -131,7 +131,7 @@ func (w *writer) send(c *chunk, batches [][]row, attempt int, last bool) (again 
 		switch e, _ := errors.AsType[*cql.Error](err); {
 		case err == nil:
 			c.written += len(rows)
-		case !last && (notApplied(err) || transient(err) && !w.counts):
+		case !last && (client.NotApplied(err) || client.Transient(err) && !w.counts):
 			again = append(again, rows)
 		// A single row may have made the batch invalid, so the rows are sent again one by one.
 		case e != nil && e.Code == cql.CodeInvalid && len(rows) > 1 && lost == nil:
