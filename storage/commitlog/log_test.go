@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -667,4 +668,20 @@ func (l *Log) Replay(fn func(Record) error) (Stats, error) {
 		own = slices.Grow(own[:0], size)
 		return own[:size]
 	}, fn)
+}
+
+func TestSurvivesLackOfDescriptors(t *testing.T) {
+	var shortages atomic.Int32
+	l, _, _ := open(t, &vfs.Faulty{FS: newMem(t), Hook: func(op vfs.Op, _ string) error {
+		if op == vfs.OpSyncDir && shortages.Add(-1) >= 0 {
+			return syscall.EMFILE
+		}
+		return nil
+	}}, Options{SegmentSize: 1024, Mode: Batch})
+	shortages.Store(2)
+	l.Start()
+	_, _, err := l.Append([]byte("record"))
+	if err := errors.Join(err, l.Sync(), l.Close()); err != nil || shortages.Load() > 0 {
+		t.Errorf("with %d shortages left: %v", shortages.Load(), err)
+	}
 }

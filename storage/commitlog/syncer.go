@@ -366,7 +366,7 @@ func (l *Log) sync() error {
 		return nil
 	}
 	if f.segment > l.sealed {
-		if err := l.fs.SyncDir(l.dir); err != nil {
+		if err := l.syncDir(); err != nil {
 			return errors.Join(err, closeAll(ended))
 		}
 	}
@@ -388,6 +388,20 @@ func (l *Log) sync() error {
 		l.synced = f.end
 	}
 	return nil
+}
+
+// syncDir syncs the log's folder. A lack of descriptors is no failure of the disk, so it retries until one is free or the log closes.
+func (l *Log) syncDir() error {
+	for {
+		err := l.fs.SyncDir(l.dir)
+		l.mu.Lock()
+		closing := l.closing
+		l.mu.Unlock()
+		if closing || !vfs.LacksDescriptor(err) {
+			return err
+		}
+		<-time.After(fullDelay)
+	}
 }
 
 // seal marks in a segment's header that all earlier segments are on disk, unless the segment already has that mark. The caller must have

@@ -24,6 +24,8 @@ type Handles struct {
 	// The field "hand" is the cursor of the CLOCK algorithm. It is the index in Handles.open at which the next search for an idle
 	// descriptor begins.
 	hand int
+	// lent counts the descriptors of Borrow.
+	lent int
 }
 
 // NewHandles returns a Handles that keeps at most the given number of descriptors open.
@@ -32,6 +34,30 @@ func NewHandles(limit int) *Handles { return &Handles{limit: max(limit, 1)} }
 // ProcessHandles returns the Handles that all nodes of this process share. It takes half of the descriptors that the
 // process may have, and leaves the rest to connections and to files that are being written.
 var ProcessHandles = sync.OnceValue(func() *Handles { return NewHandles(descriptorLimit() / 2) })
+
+// Borrow accounts for the descriptor of a client's connection until Return is called, or reports that none can be spared. Clients get at
+// most three quarters of the descriptors of ProcessHandles' process. Idle files are closed to make room for them, so that three sixteenths
+// remain for peers and for files that are being written.
+func (p *Handles) Borrow() bool {
+	p.mu.Lock()
+	spare := p.lent < p.limit*3/2
+	if spare {
+		p.lent++
+	}
+	p.mu.Unlock()
+	p.closeIdle(false)
+	return spare
+}
+
+// Return undoes a successful Borrow.
+func (p *Handles) Return() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.lent--
+}
+
+// LacksDescriptor reports whether a file could not be opened because the process or the machine has no free descriptor at the moment.
+func LacksDescriptor(err error) bool { return isAny(err, syscall.EMFILE, syscall.ENFILE) }
 
 // Count returns the number of descriptors that are open.
 func (p *Handles) Count() int {
@@ -121,7 +147,7 @@ func (at *Place) Name(name string) (*Handle, error) {
 func (h *Handle) open(check bool) error {
 	name := path.Join(h.at.Dir, h.name)
 	f, err := h.at.FS.Open(name)
-	for isAny(err, syscall.EMFILE, syscall.ENFILE) && h.at.Handles.closeIdle(true) { // the process is out of descriptors, so close an idle one
+	for LacksDescriptor(err) && h.at.Handles.closeIdle(true) { // the process is out of descriptors, so close an idle one
 		f, err = h.at.FS.Open(name)
 	}
 	if err != nil {
@@ -262,7 +288,7 @@ func (p *Handles) closeIdle(needed bool) bool {
 	}
 	var idle File
 	p.mu.Lock()
-	for steps := 2 * len(p.open); idle == nil && steps > 0 && (needed || len(p.open) > p.limit); steps-- {
+	for steps := 2 * len(p.open); idle == nil && steps > 0 && (needed || len(p.open) > min(p.limit, p.limit*13/8-p.lent)); steps-- {
 		p.hand = (p.hand + 1) % len(p.open)
 		h := p.open[p.hand]
 		if !h.mu.TryLock() {

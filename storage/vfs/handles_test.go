@@ -136,3 +136,19 @@ func TestRemoveAllBesideWriter(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestClientsLeaveDescriptors(t *testing.T) {
+	const process = 64
+	p := NewHandles(process / 2)
+	_, _, open := handlesOn(t, p, process, process, nil)
+	clients := int64(0)
+	for clients < process && p.Borrow() {
+		clients++
+	}
+	if clients != 48 || open.Load() != 4 {
+		t.Errorf("clients have %d descriptors, and idle files have %d", clients, open.Load())
+	}
+	if p.Return(); !p.Borrow() {
+		t.Error("a descriptor that was returned is not lent again")
+	}
+}
