@@ -101,7 +101,7 @@ func (d *discovery) began() int64 {
 
 // card returns this node's description of itself. The node must belong to a cluster.
 func (m *Machine) card() *card {
-	return &card{m.state.Cluster.ID, m.disk.host, m.place(), m.life.history, m.life.began, max(m.env.Now().Sub(m.life.started), 1), m.life.wall, m.membersSum()}
+	return &card{m.state.Cluster.ID, m.disk.host, m.place(), m.life.public(), m.life.began, max(m.env.Now().Sub(m.life.started), 1), m.life.wall, m.membersSum()}
 }
 
 // membersSum returns the checksum for card.Members, which is never 0.

@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -123,8 +125,18 @@ type life struct {
 	beating bool
 	// awake is the last time at which the node saved a beat or found that it needed none, in Unix microseconds.
 	awake int64
-	// saved is the content of the file, if this run has written it.
-	saved []byte
+	// durable, unless nil, is the history that is known to be on disk while a newer beat is not.
+	durable *history
+	// versions counts the contents that were prepared for the file.
+	versions int
+
+	// file is shared with the goroutine of Options.Background.
+	file struct {
+		longlock.Mutex
+		version int
+		// saved is the content of the file, if this run has written it.
+		saved []byte
+	}
 }
 
 // openLife reads the file that records when this node ran (LifeName). A file that is damaged or belongs to another node is treated as
@@ -167,46 +179,50 @@ func (l *life) read() ([]byte, error) {
 }
 
 // save replaces the file atomically and durably, unless its content would stay the same.
-func (l *life) save() error {
+func (l *life) save() error { return l.prepareSave()() }
+
+// prepareSave returns a function that saves the present record, and that any goroutine may call. It never replaces a newer record.
+func (l *life) prepareSave() func() error {
 	b, err := json.Marshal(&l.lifeRecord)
-	if err != nil || bytes.Equal(b, l.saved) {
-		return err
+	l.versions++
+	version, f := l.versions, &l.file
+	return func() error {
+		f.Lock()
+		defer f.Unlock()
+		if err != nil || version < f.version {
+			return err
+		}
+		if !bytes.Equal(b, f.saved) {
+			f.saved = nil
+			if err := vfs.ReplaceFile(l.fs, l.path, vfs.Seal(bytes.Clone(b))); err != nil {
+				return err
+			}
+		}
+		f.version, f.saved = version, b
+		return nil
 	}
-	l.saved = nil
-	if err = vfs.ReplaceFile(l.fs, l.path, vfs.Seal(bytes.Clone(b))); err == nil {
-		l.saved = b
-	}
-	return err
 }
+
+// public returns the history that peers may hear of. A beat that a crash could still undo would make the folder look like an older copy.
+func (l *life) public() history { return *cmp.Or(l.durable, &l.history) }
 
 // paused reports whether the node may have been stopped or suspended since it last considered a beat.
 func (l *life) paused(now int64) bool {
 	return !l.beating || now-max(l.Beat, l.awake) > 3*beatEvery.Microseconds()
 }
 
-// rest takes the place of a beat while the folder does not change. It still saves what the node has heard of its peers.
-func (l *life) rest(now time.Time) error {
-	l.awake = now.UnixMicro()
-	return l.save()
-}
-
-// This method saves the current time (a beat) as proof that the node runs. A long pause since the last beat is treated like a restart and
-// recorded as a gap, because the machine may have been resumed from a snapshot.
-func (l *life) beat(now time.Time, random *rand.Rand) error {
-	before, at := l.history, max(now.UnixMicro(), l.Beat+1, l.began)
+// This method notes the current time (a beat) as proof that the node runs. A long pause since the last beat is treated like a restart and
+// recorded as a gap, because the machine may have been resumed from a snapshot. The caller saves the record, and then clears l.durable.
+func (l *life) beat(now time.Time, random *rand.Rand) {
+	l.durable = new(l.public())
+	at := max(now.UnixMicro(), l.Beat+1, l.began)
 	if l.paused(at) {
 		at += random.Int64N(beatStride)
 		l.Gaps = append(slices.Clone(l.Gaps[max(len(l.Gaps)-maxGaps+1, 0):]), span{l.Beat, at, true})
 	} else {
 		at = l.Beat + max((at-l.Beat)/beatStride, 1)*beatStride
 	}
-	l.Beat = at
-	if err := l.save(); err != nil {
-		l.history = before
-		return err
-	}
-	l.beating, l.awake = true, at
-	return nil
+	l.Beat, l.beating, l.awake = at, true, at
 }
 
 // This method records that the node's folder is an older copy. The evidence is the time "beat": the node ran then, but the folder's
@@ -219,7 +235,7 @@ func (l *life) lose(beat int64) error {
 			g.Strided = false
 		}
 	}
-	l.Silent, l.Reached = l.Beat, logPlace{}
+	l.Silent, l.Reached, l.durable = l.Beat, logPlace{}, nil
 	return l.save()
 }
 

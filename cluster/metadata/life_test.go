@@ -15,7 +15,8 @@ func TestCopyWithClockBehind(t *testing.T) {
 	run := func(disk *vfs.Mem, from time.Time, beats int) *life {
 		l, err := openLife(disk, ".", schema.UUID{1}, from)
 		for i := 0; i < beats && err == nil; i++ {
-			err = l.beat(from.Add(time.Duration(i)*beatEvery), random)
+			l.beat(from.Add(time.Duration(i)*beatEvery), random)
+			err = l.save()
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -23,7 +23,8 @@ func TestDamagedLife(t *testing.T) {
 	}
 	missing, written := open(), open()
 	written.Lost = true
-	if err := written.beat(now, rand.New(rand.NewPCG(1, 1))); err != nil {
+	written.beat(now, rand.New(rand.NewPCG(1, 1)))
+	if err := written.save(); err != nil {
 		t.Fatal(err)
 	}
 	sound, err := vfs.ReadFile(fsys, LifeName, maxLife)

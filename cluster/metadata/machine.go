@@ -42,6 +42,9 @@ type Options struct {
 	Folder *format.Folder
 	// Wall reads the wall clock, which is used to record when the node ran (see life.go). If it is nil, the Env's clock is used.
 	Wall func() time.Time
+	// Background runs a write to the disk on another goroutine, and then passes its result to "done" on the Machine's goroutine. If it is
+	// nil, the Machine waits for the write.
+	Background func(work func() error, done func(error))
 	// Base is the schema of a new node.
 	Base *schema.Snapshot
 	// Self is this node's registration. The host id is read from disk or generated.

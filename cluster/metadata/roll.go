@@ -77,6 +77,8 @@ type roll struct {
 	// this node reports that it is running.
 	nextMissing, nextWitness int
 	beatFailed, vouching     bool
+	// saving counts the beats that are on their way to the disk.
+	saving int
 }
 
 func newRoll(m *Machine) *roll {
@@ -163,7 +165,7 @@ func (r *roll) start() {
 		return
 	}
 	r.ticking = true
-	r.announce(len(r.m.state.Topology.Nodes()), func() {})
+	r.announce(len(r.m.state.Topology.Nodes()), inForeground, func() {})
 	r.beatDue = r.m.env.Now().Add(beatEvery / 2)
 	r.tickAfter(callEvery)
 }
@@ -176,7 +178,10 @@ func (r *roll) tick() {
 	now := r.m.env.Now()
 	if left := r.beatDue.Sub(now); (left <= 0 || left > 2*beatEvery) && len(r.others()) > 0 {
 		r.beatDue = now.Add(pulse.Until(now, beatEvery) - callEvery/50)
-		if r.announce(r.witnessesDue(), func() {}); r.repeats%idleRepeats == 0 {
+		if r.saving == 0 {
+			r.announce(r.witnessesDue(), r.m.background, func() {})
+		}
+		if r.repeats%idleRepeats == 0 {
 			clear(r.aliases)
 		}
 		clear(r.checked)
@@ -231,18 +236,39 @@ func (r *roll) idle() bool {
 	return r.m.opts.Writes != nil && r.m.activity() == r.beaten && !r.m.life.paused(r.m.opts.Wall().UnixMicro())
 }
 
-// beat saves a new beat, unless the node has stored nothing since the last one.
-func (r *roll) beat() error {
-	m, now, current := r.m, r.m.opts.Wall(), r.m.activity()
+// inForeground does the work of Options.Background on the caller's goroutine.
+func inForeground(work func() error, done func(error)) { done(work()) }
+
+func (m *Machine) background(work func() error, done func(error)) {
+	if m.opts.Background == nil {
+		inForeground(work, done)
+	} else {
+		m.opts.Background(work, done)
+	}
+}
+
+// beat saves what the node has heard of its peers, and a new beat unless the node has stored nothing since the last one. The function "run"
+// carries out the write.
+func (r *roll) beat(run func(func() error, func(error)), done func()) {
+	life, now := r.m.life, r.m.opts.Wall()
 	if r.idle() {
 		r.repeats++
-		return m.life.rest(now)
+		life.awake = now.UnixMicro()
+	} else {
+		life.beat(now, r.m.env.Rand())
+		r.beaten, r.repeats = r.m.activity(), 0
 	}
-	err := m.life.beat(now, m.env.Rand())
-	if err == nil {
-		r.beaten, r.repeats = current, 0
-	}
-	return err
+	r.saving++
+	beat := life.Beat
+	run(life.prepareSave(), func(err error) {
+		if r.saving--; err == nil && beat == life.Beat {
+			life.durable = nil
+		} else if err != nil && !r.beatFailed {
+			r.m.opts.Log.Warn("Cannot note that this node runs: an older copy of its folder would not be recognized", slog.Any("reason", err))
+		}
+		r.beatFailed = err != nil
+		done()
+	})
 }
 
 func (r *roll) others() []*ring.Node {
@@ -278,20 +304,20 @@ func (r *roll) missing() (at []netip.AddrPort) {
 
 // This method saves the current time on disk as proof that this node runs, and reports that time to "count" members. It calls the callback
 // "done" when those members have answered or timed out.
-func (r *roll) announce(count int, done func()) {
-	life, others := r.m.life, r.others()
+func (r *roll) announce(count int, run func(func() error, func(error)), done func()) {
+	life := r.m.life
 	maps.DeleteFunc(life.Seen, func(id schema.UUID, _ int64) bool { return r.m.state.Node(id) == nil })
 	maps.DeleteFunc(life.Moved, func(id schema.UUID, p place) bool {
 		n := r.m.state.Node(id)
 		return n == nil || placeOf(n) == p || r.found[id] != p
 	})
 	life.reach(logPlace{r.m.state.Generation, r.m.applied})
-	err := r.beat()
-	if err != nil && !r.beatFailed {
-		r.m.opts.Log.Warn("Cannot note that this node runs: an older copy of its folder would not be recognized", slog.Any("reason", err))
-	}
-	r.beatFailed = err != nil
-	others = slices.DeleteFunc(others, func(n *ring.Node) bool { _, ok := r.present[n.ID]; return !ok })
+	r.beat(run, func() { r.tell(count, done) })
+}
+
+// tell sends this node's history to the next "count" members.
+func (r *roll) tell(count int, done func()) {
+	others := slices.DeleteFunc(r.others(), func(n *ring.Node) bool { _, ok := r.present[n.ID]; return !ok })
 	left := min(count, len(others))
 	if left == 0 {
 		done()

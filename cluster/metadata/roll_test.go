@@ -187,7 +187,9 @@ func TestCopyOfSingleNode(t *testing.T) {
 func TestCopyAfterFastClock(t *testing.T) {
 	r := formed(t, 2, 3)
 	original := r.nodes[2]
-	if err := original.machine.life.beat(original.host.Now().Add(time.Hour), r.world.Rand()); err != nil {
+	original.machine.life.beat(original.host.Now().Add(time.Hour), r.world.Rand())
+	original.machine.life.durable = nil
+	if err := original.machine.life.save(); err != nil {
 		t.Fatal(err)
 	}
 	twin := &node{ring: r, host: r.world.AddHost(addr(9))}

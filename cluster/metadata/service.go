@@ -25,6 +25,8 @@ type Service struct {
 	net     loop.Network
 	log     *loop.Loop
 	effects *loop.Loop
+	// writes holds the goroutines of Options.Background.
+	writes sync.WaitGroup
 
 	mu sync.Mutex // guards the rest
 	// This field is the newest state for which Options.Applied has returned.
@@ -50,6 +52,12 @@ func Open(o Options, net loop.Network, random *rand.Rand) (*Service, error) {
 		if older != nil {
 			s.effects.Post(older)
 		}
+	}
+	o.Background = func(work func() error, done func(error)) {
+		s.writes.Go(func() {
+			err := work()
+			s.log.Post(func() { done(err) })
+		})
 	}
 	o.Moved = func(view *State) { o.Applied(view, view, nil) }
 	o.Applied = func(old, next *State, events []schema.Event) {
@@ -123,6 +131,7 @@ func (s *Service) Then(epoch uint64, then func()) bool {
 func (s *Service) Close() error {
 	s.log.Close()
 	s.effects.Close()
+	s.writes.Wait()
 	return s.machine.Close()
 }
 
@@ -230,7 +239,7 @@ func (s *Service) Farewell() {
 	told := make(chan struct{})
 	s.on(func(m *Machine) {
 		if m.roll.ticking && m.halted == nil {
-			m.roll.announce(witnesses, func() { close(told) })
+			m.roll.announce(witnesses, inForeground, func() { close(told) })
 		} else {
 			close(told)
 		}
