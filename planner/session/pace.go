@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/fair"
@@ -146,9 +147,10 @@ func (s *statement) serial() bool {
 	return false
 }
 
-// applyLevel gives the connection the shares of its role's service level, and gives the request that level's timeout.
+// applyLevel gives the connection the shares of its role's service level, and gives the request that level's timeout. Drivers
+// read the system tables by themselves, and cannot connect without them, so the timeout does not apply there.
 func (k *call) applyLevel(level auth.Level, p *planner.Plan) {
-	if k.c.c.Meter().SetShares(level.Shares); level.Timeout == 0 || !k.deadline.IsZero() {
+	if k.c.c.Meter().SetShares(level.Shares); level.Timeout == 0 || !k.deadline.IsZero() || p.Table != nil && (p.Table.Virtual || schema.IsSystem(p.Table.Keyspace)) {
 		return
 	}
 	switch p.Body.(type) {

@@ -193,6 +193,9 @@ type state struct {
 	// This counter makes this node's Paxos ballots unique. It starts at a random number.
 	rounds atomic.Uint32
 
+	// configured holds the node's own timeouts. Coordinator.timeouts points to it unless the client has chosen a timeout.
+	configured atomic.Pointer[Timeouts]
+
 	health      Health
 	votesSync   bool
 	slowed      func() bool
@@ -233,7 +236,7 @@ func New(o Options) *Coordinator {
 	if o.Lacks == nil {
 		o.Lacks = func(*request.Read) bool { return false }
 	}
-	c := &Coordinator{local: o.Replica, net: o.Net, timeouts: new(atomic.Pointer[Timeouts]), state: &state{
+	c := &Coordinator{local: o.Replica, net: o.Net, state: &state{
 		self: o.Self, clock: o.Clock, token: o.Token, micros: o.Micros, counter: o.Count, trusted: o.Trusted, random: o.Random, newID: o.NewID, hints: o.Hints,
 		table: o.Table, placed: o.Placement, emptied: o.TruncatedAt, fence: o.Fence, lacks: o.Lacks, purged: o.Purged, held: o.Held, peerLacksPaxosRead: o.PeerLacksPaxosRead,
 	}}
@@ -243,6 +246,7 @@ func New(o Options) *Coordinator {
 	}
 	c.contended, c.batchlog, c.maxMessage = o.Contended, o.Batchlog, cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage)
 	c.health, c.votesSync, c.slowed = cmp.Or[Health](o.Health, noSuspects{}), o.VotesSync, o.Slowed
+	c.timeouts = &c.configured
 	c.SetTimeouts(o.Timeouts)
 	return c
 }
@@ -304,7 +308,10 @@ func (c *Coordinator) current(epoch uint64) error {
 
 // This method sends a request to a node. The request is not sent if another host has taken that node's address.
 func (c *Coordinator) call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
-	m.To = n.ID
+	// A local step that runs inline has no timeout. A doubt about the disk must not fail a request for which the disk is merely slow.
+	if m.To = n.ID; c.isSelf(n) && c.timeouts == &c.configured && c.health.DiskDoubted() {
+		m.Timeout += c.configured.Load().Misc
+	}
 	c.net.Call(n.Internode, m, done)
 }
 

@@ -50,9 +50,11 @@ func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl 
 // overloaded, another replica is asked.
 func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, done func(error)) {
 	replicas := p.Replicas(ms[0].Token)
-	// No spare can take over from a leader, because the increment might then count twice. So a node whose disk is doubted does not lead.
+	// No spare can take over from a leader, because the increment might then count twice. So a node whose disk is doubted does not lead,
+	// unless the write must wait for that disk anyway.
+	other := func(n *ring.Node) bool { return !c.isSelf(n) && c.alive(n) }
 	canLead := func(n *ring.Node) bool {
-		return !c.isSelf(n) && n.DC == c.self.DC && c.alive(n) && (!c.Suspect(n) || c.Suspect(c.self))
+		return other(n) && n.DC == c.self.DC && (!c.Suspect(n) || c.Suspect(c.self)) && p.Sufficient(cl, c.self.DC, replicas, other) == nil
 	}
 	if c.holds(replicas) && !slices.ContainsFunc(ms, c.lacksShard) && (c.inline(c.self) || !slices.ContainsFunc(replicas, canLead)) {
 		c.lead(p, ms, cl, c.timeouts.Load().Counter, func(err error) {

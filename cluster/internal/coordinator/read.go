@@ -89,7 +89,7 @@ func (c *Coordinator) IsLocal(p *ring.Placement, rd *request.Read, cl cql.Consis
 // "asked" is the number of replicas that are asked for each of them. The result "replicas" is the largest number of replicas that any of
 // them has. The result "local" is true if the local replica alone can answer.
 func (c *Coordinator) Route(p *ring.Placement, rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool) {
-	for _, group := range c.asked(p, rd) {
+	for _, group := range c.ReplicaSets(p, rd) {
 		replicas = max(replicas, len(group))
 	}
 	if units, local = len(rd.Keys), c.IsLocal(p, rd, cl); rd.Keys == nil && local {
@@ -106,7 +106,7 @@ func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consiste
 	// A serial read needs a Paxos round even if there is only one replica. That replica may have accepted a proposal, and not have applied
 	// it yet.
 	local = p.BlockFor(cl, c.self.DC) == 1 && (!serial || isAlone(p))
-	for _, replicas := range c.asked(p, rd) {
+	for _, replicas := range c.ReplicaSets(p, rd) {
 		if serial {
 			err = c.canAgree(replicas, cl)
 		} else if short := p.Sufficient(cl, c.self.DC, replicas, c.alive); short != nil {
@@ -120,8 +120,8 @@ func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consiste
 	return local && !c.lacks(rd), nil
 }
 
-// This method returns the replica sets of the partitions or token ranges that a read covers.
-func (c *Coordinator) asked(p *ring.Placement, rd *request.Read) (groups [][]*ring.Node) {
+// ReplicaSets returns the replica sets of the partitions or token ranges that a read covers.
+func (c *Coordinator) ReplicaSets(p *ring.Placement, rd *request.Read) (groups [][]*ring.Node) {
 	if len(p.Sets()) == 1 || rd.Keys == nil && rd.Range.Start.Open && rd.Range.End.Open {
 		return p.Sets()
 	}

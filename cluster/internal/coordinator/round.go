@@ -358,6 +358,8 @@ func (r *round) carryOut(change []byte) {
 		r.done(nil, true, err)
 	}
 	m := r.message(messaging.PaxosCommit, q)
+	wait, writers := m.Timeout, r.writers
+	m.Timeout = r.c.DeliveryTime(wait)
 	m.NotLone = w.notLone(len(r.writers))
 	commitHere := func() error {
 		_, err := r.stepHere(m, q)
@@ -385,4 +387,5 @@ func (r *round) carryOut(change []byte) {
 		w.end(r.c.self, commitHere())
 	}
 	w.end(nil, nil)
+	w.limitWait(wait, writers)
 }

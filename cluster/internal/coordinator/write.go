@@ -223,7 +223,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 		}
 	}
 	w.acks, w.left = newWriteAcks(p, cl, c.self.DC, live, ms[0].Token), len(live)+1
-	m := messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: timeout, Epoch: p.Epoch}
+	m := messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: c.DeliveryTime(timeout), Epoch: p.Epoch}
 	m.NotLone = w.notLone(len(replicas))
 	if c.replaying {
 		m.Verb = messaging.ReadRepair
@@ -247,6 +247,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 		w.end(c.self, w.applyHere(p, ms))
 	}
 	w.end(nil, nil) // all replicas have been asked
+	w.limitWait(timeout, replicas)
 }
 
 // notLone returns the value of messaging.Message.NotLone for the write.

@@ -336,6 +336,9 @@ func (x *run) hinter(verb messaging.Verb, n *ring.Node, s *step) func() {
 // send sends a step to one node, and passes the reply to the callback "done". If "done" is nil, no reply is asked for.
 func (x *run) send(n *ring.Node, verb messaging.Verb, s *step, done func(*reply, error)) {
 	timeout, flying := x.c.Timeouts().Write, x.flying
+	if verb == messaging.TransactionCommit || verb == messaging.TransactionFinish {
+		timeout = x.c.DeliveryTime(timeout)
+	}
 	ended := func(*reply, error) {}
 	if done != nil {
 		flying.Add(1)
