@@ -12,10 +12,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/checkup"
 	"github.com/helenusdb/helenus/cluster/internal/health"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/wake"
+	"github.com/helenusdb/helenus/storage"
 )
 
 // healthService connects package health to the node. It feeds the monitor, acts on its verdicts, and tells operators of them.
@@ -25,6 +25,11 @@ type healthService struct {
 	monitor *health.Monitor
 	// keepServing is true if the node must not refuse clients, however sick it is.
 	keepServing atomic.Bool
+	// failed and servable collect the fields of the same names for the next health.Observation.
+	failed, servable atomic.Bool
+	changes          health.Changes
+	// off is set by TurnOff.
+	off atomic.Bool
 }
 
 // monitorHost gives the monitor the node's network and the real clock.
@@ -45,7 +50,7 @@ func (h *healthService) start() {
 	})
 	h.background.Go(func() {
 		defer close(changed)
-		for rested := h.awaitTick(); h.life.Err() == nil; rested = h.awaitTick() {
+		for rested := h.awaitTick(); h.life.Err() == nil && !h.off.Load(); rested = h.awaitTick() {
 			old, v := h.monitor.Verdict(), h.monitor.Tick(h.observe(rested))
 			if len(v.Successors) > 0 {
 				h.meta.GiveWay(v.Successors)
@@ -55,6 +60,12 @@ func (h *healthService) start() {
 			}
 		}
 	})
+}
+
+// TurnOff ends the search for faults on a node that is well. Tests use it to learn how requests would fare without any protection.
+func (h *healthService) TurnOff() {
+	h.off.Store(true)
+	h.disks.stalls.Close()
 }
 
 // awaitTick waits for the monitor's next tick, and returns the value for health.Observation.Rested. An idle node waits longer, until its
@@ -75,8 +86,18 @@ func (h *healthService) awaitTick() (rested time.Duration) {
 	return rested
 }
 
+func (h *healthService) epochs() health.Epochs {
+	if s := h.state.Load(); s != nil {
+		return h.changes.Epochs(s.meta)
+	}
+	return health.Epochs{}
+}
+
 func (h *healthService) observe(rested time.Duration) *health.Observation {
-	o := &health.Observation{Disk: h.disks.stalls.Status(), Epoch: h.state.Load().epoch, Rested: rested}
+	o := &health.Observation{Disk: h.disks.stalls.Status(), Rested: rested, Failed: h.failed.Swap(false), Servable: h.servable.Swap(false)}
+	o.Timeout = min(h.coord.Timeouts().Read, h.coord.Timeouts().Write)
+	// Only in periodic mode does every answer wait for the writes of the commit log.
+	o.Disk.LogWriteStopped = o.Disk.LogWriteStopped && h.opts.Storage.Sync == storage.SyncPeriodic
 	o.HearsLeader, o.Successors = h.meta.Leadership()
 	// The list begins behind this node, so that the nodes of a large cluster do not all choose the same witnesses.
 	nodes := h.nodes()
@@ -91,7 +112,7 @@ func (h *healthService) observe(rested time.Duration) *health.Observation {
 func (h *healthService) logChanges(old, next *health.Verdict) {
 	log := h.opts.Log
 	switch {
-	case next.Refusing && !old.Refusing && h.Refusal() != nil:
+	case next.Refusing && !old.Refusing && h.Refusal(false) != nil:
 		log.Warn("This node sends its clients to other nodes, because it is sick: " + next.Fault)
 	case next.Unready && !old.Unready:
 		log.Warn("This node is not ready, because it is sick: " + next.Fault)
@@ -150,27 +171,3 @@ func (h *healthService) unready() error {
 	}
 	return nil
 }
-
-// Refusal returns the error with which the node answers all clients while it cannot coordinate their requests, or nil.
-func (h *healthService) Refusal() error {
-	v := h.monitor.Verdict()
-	return h.refuseIf(v.Refusing, v)
-}
-
-// schemaRefusal returns the error for a schema change that this node could not complete, or nil.
-func (h *healthService) schemaRefusal() error {
-	v := h.monitor.Verdict()
-	return h.refuseIf(v.RefusingSchema, v)
-}
-
-// refuseIf returns an error that sends the client to another node. It has the code IS_BOOTSTRAPPING, because drivers then try the next node
-// even for a statement that is not marked as idempotent. After OVERLOADED, the Java driver would not.
-func (h *healthService) refuseIf(sick bool, v *health.Verdict) error {
-	if !sick || h.opts.Peers.ServeWhenSick || h.keepServing.Load() {
-		return nil
-	}
-	return &cql.Error{Code: cql.CodeBootstrapping, Message: "Nothing was applied. Try another node, because this one is sick: " + v.Fault}
-}
-
-// KeepServing turns the refusal of clients off, or back on.
-func (h *healthService) KeepServing(keep bool) { h.keepServing.Store(keep) }

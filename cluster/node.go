@@ -64,6 +64,7 @@ type Node struct {
 func newNode(o Options, random *rand.Rand) *Node {
 	c := newCore(o, random)
 	n := &Node{core: c, Proxy: newProxy(c), Health: &healthService{core: c}, Truncator: &truncator{c}}
+	n.Proxy.health = n.Health
 	n.Schemas = &schemaService{core: c, health: n.Health}
 	n.Encryption = newEncryption(c)
 	n.Views = newViewBuilder(c, n.Proxy)

@@ -43,14 +43,13 @@ func (n *Node) newPeers() *peers {
 			}
 		},
 	})
-	epoch := func() uint64 {
+	p.Epoch(func() uint64 {
 		if s := n.state.Load(); s != nil {
 			return s.epoch
 		}
 		return 0
-	}
-	p.Epoch(epoch)
-	n.Health.monitor = health.New(monitorHost{p}, epoch)
+	})
+	n.Health.monitor = health.New(monitorHost{p}, n.Health.epochs)
 	hung := func() bool { return n.disks.stalls.Status().Hung }
 	for _, v := range dataVerbs {
 		p.Messenger.Handle(v, health.Shed(hung, func(r *messaging.Request, reply func([]byte, error)) {

@@ -25,6 +25,7 @@ import (
 // proxy passes the reads and writes of clients on to the coordinator. Source: org.apache.cassandra.service.StorageProxy.
 type proxy struct {
 	*core
+	health *healthService
 	times  proxyTimes
 	tracer *tracing.Tracer
 	// This field generates the rows of the system tables that are computed on each read.
@@ -81,6 +82,9 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 			return it, err
 		}
 	}
+	if err := px.health.readRefusal(ctx, p, rd, cl); err != nil {
+		return nil, err
+	}
 	k := reads
 	if rd.Keys == nil {
 		k = scans
@@ -126,8 +130,8 @@ func (px *proxy) Split(rd *request.Read, cl cql.Consistency) *request.Split {
 
 // Write implements exec.Writer. It applies the given mutations as one atomic change.
 func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) (err error) {
-	if len(ms) == 0 {
-		return nil
+	if err := px.health.writeRefusal(ctx, ms, cl); err != nil || len(ms) == 0 {
+		return err
 	}
 	t := px.times.timeWrite(ms, !px.HasPeers())
 	defer func() {
@@ -222,6 +226,9 @@ func (px *proxy) CAS(ctx context.Context, c exec.CAS, serial, commit cql.Consist
 	}
 	if commit == cql.EachQuorum && p.Strategy.Kind != ring.NetworkTopology {
 		return false, cql.Invalidf("consistency level EACH_QUORUM not compatible with replication strategy (%s)", p.Strategy.Class)
+	}
+	if err := px.health.readRefusal(ctx, p, rd, serial); err != nil {
+		return false, err
 	}
 	t := px.times.time(casWrites, rd.Table, !px.HasPeers())
 	defer func() { t.end(err) }()

@@ -14,6 +14,9 @@ import (
 
 // Transact implements exec.Writer.
 func (px *proxy) Transact(ctx context.Context, t *request.Transaction, cl cql.Consistency) (err error) {
+	if err := px.health.transactionRefusal(ctx, t); err != nil {
+		return err
+	}
 	var timed timing
 	switch {
 	case len(t.Writes) > 0:

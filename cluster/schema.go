@@ -31,7 +31,7 @@ const (
 	catchUpTimeout = 5 * time.Second
 	// changeAgain is the longest delay before retrying a change that lost a race.
 	changeAgain = 20 * time.Millisecond
-	// sickPeerTime is how long a change waits for a sick peer. Such a peer refuses its clients once it finds that it lacks the change.
+	// sickPeerTime is how long a change waits for a peer that cannot apply it. In that time the peer finds that it lacks the change.
 	sickPeerTime = 300 * time.Millisecond
 )
 
@@ -143,13 +143,16 @@ func (ss *schemaService) awaitPeers(epoch uint64) (warnings []string) {
 	var skipped []netip.AddrPort
 	begun := time.Now()
 	awaited := func(a netip.AddrPort) bool {
-		if ss.health.isSick(a) && time.Since(begun) >= sickPeerTime {
+		if slices.Contains(ss.health.monitor.Verdict().Skipped, a) && time.Since(begun) >= sickPeerTime {
 			skipped = append(skipped, a)
 			return false
 		}
 		return slices.Contains(ss.livePeers(), a)
 	}
 	late := ss.meta.Await(epoch, ss.livePeers(), ss.coord.Timeouts().Misc, awaited)
+	if len(ss.health.monitor.Verdict().Skipped) > 0 { // a peer that seems down may still serve clients
+		_ = backoff.Sleep(ss.life, sickPeerTime-time.Since(begun))
+	}
 	if late = append(late, skipped...); len(late) > 0 {
 		return []string{fmt.Sprintf("The schema change is made, but was not seen by %v yet", late)}
 	}

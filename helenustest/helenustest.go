@@ -153,7 +153,7 @@ func (n *Node) CutOff() { n.node.CutOff() }
 func (n *Node) Slow(d time.Duration) { n.node.Slow(d) }
 
 // SlowLink delays everything that the other nodes send to the node by d, from now on. In a ring of three or more, a node whose link takes
-// over 200 ms counts as sick after a few seconds, and sends its clients to the other nodes.
+// over 200 ms counts as sick after a few seconds. If its requests time out, it sends such requests to the other nodes.
 func (n *Node) SlowLink(d time.Duration) { n.node.SlowLink(d) }
 
 // SlowDisk delays each read, write and sync of the node's files by d, from now on. A node whose disk takes a second or more counts as sick.

@@ -22,8 +22,8 @@ type Insider struct {
 
 func (t *nativeTransport) inside() *Insider {
 	o := t.options
-	o.Refusal = nil // these clients have no other node to turn to
-	o.Limits.RequestsPerSecond, o.Limits.IdleTimeout = 0, 0
+	o.Refusal, o.Failed = nil, nil // these clients have no other node to turn to
+	o.Limits.RequestsPerSecond, o.Limits.IdleTimeout, o.Limits.Descriptors = 0, 0, nil
 	if o.Auth != nil {
 		o.Auth = superuser(t.superuser)
 	}

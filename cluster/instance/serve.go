@@ -332,10 +332,10 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	native.onlyV5.Store(!cfg.OlderProtocols)
 	native.options = server.Options{
 		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads,
-		Handler: sessions, Scheduler: node.Scheduler(), FlushLog: node.FlushLog, Refusal: node.Health.Refusal, Logger: native.log,
+		Handler: sessions, Scheduler: node.Scheduler(), FlushLog: node.FlushLog, Refusal: node.Health.Refusal, Failed: node.Health.Failed, Logger: native.log,
 		Limits: server.Limits{
 			MaxFrame: int(cfg.MaxFrameBytes), MaxBytes: b.requests, MaxLargeBytes: b.large, Memory: native.memory,
-			MaxConnections: max(cfg.MaxConnections, 0), MaxConnectionsPerAddress: max(cfg.MaxConnectionsPerIP, 0),
+			MaxConnections: max(cfg.MaxConnections, 0), MaxConnectionsPerAddress: max(cfg.MaxConnectionsPerIP, 0), Descriptors: vfs.ProcessHandles(),
 		},
 	}
 	limitClients(&native.options.Limits, &cfg.Clients)

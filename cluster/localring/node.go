@@ -173,6 +173,9 @@ func (x *Node) SlowLink(d time.Duration) { x.with(func() { x.peers.Slow(d) }) }
 // SlowDisk delays each read, write and sync of the node's files by d.
 func (x *Node) SlowDisk(d time.Duration) { x.disk.set(d) }
 
+// Unprotect makes the node stop looking for sick disks and links until its next start.
+func (x *Node) Unprotect() { x.with(func() { x.run.Node.Health.TurnOff() }) }
+
 // Heal undoes CutOff, Slow, SlowLink and SlowDisk.
 func (x *Node) Heal() {
 	x.disk.set(0)

@@ -3,6 +3,8 @@ package messaging
 import (
 	"crypto/tls"
 	"net"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/internal/fair"
@@ -16,8 +18,10 @@ type link struct {
 	host     [16]byte
 	compress bool  // frames may be compressed, in both directions
 	version  uint8 // of the protocol; set only where this node has dialled
-	// writing is held during a write, because a stateless request may overtake the lane's goroutine.
+	// writing is held during a write, because a stateless message may overtake the queue.
 	writing longlock.Mutex
+	// heldSince is the time since which the queue has waited for Options.FlushLog, or 0. overtaking counts the messages that are passing it.
+	heldSince, overtaking atomic.Int64
 }
 
 // Close closes the connection without TLS's close_notify, which could block.
@@ -89,22 +93,50 @@ func (b *outbox) done(batch []outgoing, cost int64) {
 // written is the result of writing a batch.
 type written struct{ sent, expired, failed Tally }
 
+// needsLog reports whether any of the messages must wait for Options.FlushLog.
+func needsLog(batch []outgoing) bool {
+	return slices.ContainsFunc(batch, func(o outgoing) bool { return !o.verb.trait().stateless })
+}
+
+// Stateless messages pass a queue that has waited for the commit log for overtakeAfter, but at most maxOvertaking of them at a time.
+const overtakeAfter, maxOvertaking = 50 * time.Millisecond, 64
+
+// overtake sends a stateless message past a queue that waits for a slow commit log, so that the node stays in contact with its peer. It
+// returns false if the message should be queued as usual.
+func (m *Messenger) overtake(c *link, o *outgoing) bool {
+	if c == nil || !o.verb.trait().stateless {
+		return false
+	}
+	if since := c.heldSince.Load(); since == 0 || o.queued-since < int64(overtakeAfter) || c.overtaking.Load() >= maxOvertaking {
+		return false
+	}
+	alone := []outgoing{*o}
+	c.overtaking.Add(1)
+	m.running.Go(func() {
+		defer c.overtaking.Add(-1)
+		if _, err := m.write(c, alone); err != nil {
+			_ = c.Close() // the goroutine that reads from the connection cleans up
+		}
+	})
+	return true
+}
+
 // write writes a batch with as few system calls as its size allows. Messages that have expired, or are for another host,
 // are left out.
 func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
+	if needsLog(batch) {
+		c.heldSince.Store(max(batch[0].queued, 1))
+		err = m.opts.FlushLog()
+		c.heldSince.Store(0)
+	}
+	c.writing.Lock()
+	defer c.writing.Unlock()
 	now := m.clock()
 	e := newEncoder(uint32(now/1000), c.compress)
 	defer e.free()
 	flush := func() {
 		if b := e.bytes(); err == nil && len(b) > 0 {
-			if len(batch) > 1 || !batch[0].verb.trait().stateless {
-				err = m.opts.FlushLog()
-			}
-			if err == nil {
-				c.writing.Lock()
-				_, err = c.Write(b)
-				c.writing.Unlock()
-			}
+			_, err = c.Write(b)
 			now = m.clock()
 		}
 		e.reset()

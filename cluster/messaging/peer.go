@@ -109,14 +109,7 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error), sink 
 	if done != nil && o.verb.trait().pace == instant {
 		l.silentSince.CompareAndSwap(0, o.queued)
 	}
-	// The lane's goroutine may be waiting for a hung commit log, and the node must still be able to say so.
-	if c := l.conn; c != nil && o.verb.trait().stateless {
-		alone := []outgoing{*o}
-		p.m.running.Go(func() {
-			if _, err := p.m.write(c, alone); err != nil {
-				p.lose(lane, c)
-			}
-		})
+	if p.m.overtake(l.conn, o) {
 		return nil
 	}
 	if !l.push(o) {

@@ -63,7 +63,7 @@ func (c *inbound) send(o *outgoing) {
 }
 
 func (c *inbound) sendLocked(o *outgoing) {
-	if !c.ended && c.replies.push(o) && !c.gathering && !c.replies.writing {
+	if !c.ended && !c.m.overtake(c.link, o) && c.replies.push(o) && !c.gathering && !c.replies.writing {
 		c.replies.writing = true
 		c.m.running.Add(1)
 		go c.drain()
@@ -110,8 +110,11 @@ func (c *inbound) flush() {
 		return
 	}
 	c.replies.writing = true
-	c.writeLocked()
-	// More replies came during the write. Another goroutine writes them, because the connection's goroutine must go back to reading.
+	// The goroutine that reads heartbeats must not wait for the commit log.
+	if c.hello.lane != Urgent || !needsLog(c.replies.queue) {
+		c.writeLocked()
+	}
+	// Another goroutine writes the remaining replies, because the connection's goroutine must go back to reading.
 	if len(c.replies.queue) > 0 && !c.ended {
 		c.m.running.Add(1)
 		go c.drain()

@@ -42,24 +42,24 @@ const (
 
 // traits is the table of all verbs. Source: org.apache.cassandra.net.Verb.
 var traits = [...]trait{
-	Echo:         {name: "ECHO_REQ", lane: Urgent, pace: instant},
+	Echo:         {name: "ECHO_REQ", lane: Urgent, pace: instant, stateless: true},
 	Probe:        {name: "_PROBE", lane: Small, pace: instant},
 	Health:       {name: "_HEALTH", lane: Urgent, pace: instant, stateless: true},
-	GossipPacket: {name: "GOSSIP_PACKET", lane: Urgent},
-	GossipStream: {name: "GOSSIP_STREAM", lane: Urgent},
-	StateSyn:     {name: "GOSSIP_DIGEST_SYN", lane: Urgent},
-	StateAck2:    {name: "GOSSIP_DIGEST_ACK2", lane: Urgent},
+	GossipPacket: {name: "GOSSIP_PACKET", lane: Urgent, stateless: true},
+	GossipStream: {name: "GOSSIP_STREAM", lane: Urgent, stateless: true},
+	StateSyn:     {name: "GOSSIP_DIGEST_SYN", lane: Urgent, stateless: true},
+	StateAck2:    {name: "GOSSIP_DIGEST_ACK2", lane: Urgent, stateless: true},
 	Shutdown:     {name: "GOSSIP_SHUTDOWN", lane: Urgent, late: true},
 	Quiesce:      {name: "_HUSH", lane: Urgent},
-	Sees:         {name: "_SEES", lane: Urgent},
+	Sees:         {name: "_SEES", lane: Urgent, stateless: true},
 
-	ReadClock: {name: "_CLOCK", lane: Urgent},
+	ReadClock: {name: "_CLOCK", lane: Urgent, stateless: true},
 	Inspect:   {name: "_INSPECT", lane: Small},
 	Cancel:    {name: "_CANCEL", lane: Urgent},
 
 	// A new node uses these verbs to find and join its cluster.
-	Discover:    {name: "TCM_DISCOVER_REQ", lane: Urgent, open: true},
-	RaftMessage: {name: "RAFT_MSG", lane: Urgent, open: true},
+	Discover:    {name: "TCM_DISCOVER_REQ", lane: Urgent, open: true, stateless: true},
+	RaftMessage: {name: "RAFT_MSG", lane: Urgent, open: true, stateless: true},
 	LogPropose:  {name: "TCM_COMMIT_REQ", lane: Urgent, open: true},
 	LogAwait:    {name: "TCM_CURRENT_EPOCH_REQ", lane: Urgent, open: true},
 	LogFetch:    {name: "TCM_FETCH_PEER_LOG_REQ", lane: Urgent},

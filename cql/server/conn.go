@@ -151,6 +151,8 @@ type Conn struct {
 	closed     bool          // no more data is accepted
 	gate       chan struct{} // closed when the client has read enough of its answers
 	flushers   sync.WaitGroup
+	// watchingHangUp is true while the goroutine of watchHangUp runs.
+	watchingHangUp atomic.Bool
 }
 
 // identity is what a connection knows about its client after STARTUP and login.
@@ -233,7 +235,7 @@ func (c *Conn) Close() {
 // serve is the connection's first goroutine.
 func (c *Conn) serve() {
 	// Handshakes that hang on a sick node may hold all places. A connection that will only be refused needs none.
-	if c.srv.refusal() != nil {
+	if c.srv.refusal(c.srv.auth != nil) != nil {
 		c.unadmitted = true
 	} else if c.seated = c.group.enter(c.ctx.Done()); !c.seated {
 		c.srv.leave(c)

@@ -9,7 +9,7 @@ import (
 
 // This method handles one message, and reports whether the calling goroutine should go on with the next message.
 func (c *Conn) dispatch(e *wire.Envelope) bool {
-	if err := c.srv.refusal(); err != nil && c.turnAway(e, err) {
+	if err := c.srv.refusal(e.Opcode == wire.OpStartup && c.srv.auth != nil); err != nil && c.turnAway(e, err) {
 		return c.ctx.Err() == nil
 	}
 	if stage(c.stage.Load()) != stageReady {
@@ -62,7 +62,7 @@ func (c *Conn) request(e *wire.Envelope) bool {
 	}
 	if c.detached {
 		c.detached, c.req = false, nil
-		return true
+		return c.ctx.Err() == nil
 	}
 	if !r.done {
 		r.Error(errUnanswered)
@@ -115,6 +115,7 @@ func (c *Conn) admit(r *Request) bool {
 	if !c.flush() {
 		return false
 	}
+	c.watchHangUp()
 	c.waiting.Store(true)
 	ok := b.wait(func() bool { return !c.full() }, c.room, c.ctx.Done())
 	c.waiting.Store(false)

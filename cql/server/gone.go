@@ -10,13 +10,31 @@ import (
 // goneCheck is how often a connection whose client has stopped sending checks whether that client is still there.
 const goneCheck = 250 * time.Millisecond
 
+// watchHangUp makes sure that a client's departure is noticed while the connection waits, and so does not read up to the end of its input.
+// The connection's goroutine calls it before such a wait.
+func (c *Conn) watchHangUp() {
+	if c.watchingHangUp.Swap(true) {
+		return
+	}
+	c.srv.running.Go(func() {
+		defer c.watchingHangUp.Store(false)
+		for backoff.Sleep(c.ctx, goneCheck) == nil && c.flying.Load() > 0 {
+			if hasHungUp(c.net) && c.isGone() {
+				c.Close()
+			}
+		}
+	})
+}
+
+func (c *Conn) isGone() bool { return isReset(c.net) || !c.knock() }
+
 // closeIfGone ends the connection's work if nobody will read its answers. It runs until the connection ends.
 //
 // A client that has closed its socket looks just like one that has closed only its sending side, until it is sent something. The closed
 // socket then answers with a reset.
 func (c *Conn) closeIfGone() {
 	for backoff.Sleep(c.ctx, goneCheck) == nil {
-		if isReset(c.net) || !c.knock() {
+		if c.isGone() {
 			c.Close()
 		}
 	}

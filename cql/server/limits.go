@@ -32,6 +32,11 @@ type Limits struct {
 	// MaxConnections.
 	MaxConnections           int
 	MaxConnectionsPerAddress int
+	// Descriptors, unless nil, must lend a file descriptor to each connection. A connection that gets none is reset too.
+	Descriptors interface {
+		Borrow() bool
+		Return()
+	}
 	// MaxHandshakes limits the connections that have not completed their handshake. If one more arrives, the oldest of them is closed.
 	// MaxHandshakesPerAddress limits the concurrent handshakes from one client address, and further connections from that address wait.
 	// The defaults are 1024 and 64.

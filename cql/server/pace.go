@@ -39,6 +39,7 @@ func (c *Conn) callPaced(r *Request) {
 	}
 	if c.meter.Owes() {
 		r.Flush()
+		c.watchHangUp()
 		c.meter.Settle(c.ctx)
 	}
 	began := time.Now()

@@ -1,6 +1,19 @@
 package server
 
-import "github.com/helenusdb/helenus/cql/wire"
+import (
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/wire"
+)
+
+// noteFailure passes a request's error to Options.Failed, and returns the error for the client.
+func (s *Server) noteFailure(e *cql.Error) *cql.Error {
+	if s.failed != nil {
+		if other := s.failed(e); other != nil {
+			e, _ = wire.AsError(other)
+		}
+	}
+	return e
+}
 
 // turnAway answers a message while Options.Refusal gives a reason to refuse requests, and reports whether it has answered. It answers a
 // heartbeat as usual, so that drivers keep their connections and come back at once when the node is well. A login that has begun goes on,
@@ -22,7 +35,7 @@ func (c *Conn) turnAway(e *wire.Envelope, reason error) (answered bool) {
 	}
 	c.socket.Lock()
 	defer c.socket.Unlock()
-	if !c.writeBytes(out.Bytes()) {
+	if !c.writeBytes(c.unsent(out.Bytes())) {
 		c.Close()
 	}
 	return true

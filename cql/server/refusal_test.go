@@ -21,7 +21,7 @@ func TestRefusalOvertakes(t *testing.T) {
 				}
 				return nil
 			},
-			Refusal: func() error {
+			Refusal: func(bool) error {
 				if sick.Load() {
 					return &cql.Error{Code: cql.CodeBootstrapping, Message: "sick"}
 				}

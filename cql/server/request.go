@@ -214,7 +214,7 @@ func (r *Request) Error(err error) {
 		r.conn.srv.log.Error("request failed", slog.String("client", r.conn.remote.String()), slog.String("opcode", r.Opcode.String()),
 			slog.String("error", err.Error()))
 	}
-	r.Reply(wire.OpError, wire.AppendError(r.Begin(), r.Version, e))
+	r.Reply(wire.OpError, wire.AppendError(r.Begin(), r.Version, r.conn.srv.noteFailure(e)))
 }
 
 // Detach allows Serve to return before r is answered. Any goroutine can then answer r. Data decoded from Body stays valid. Serve must call

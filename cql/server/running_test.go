@@ -89,3 +89,20 @@ func TestClientGone(t *testing.T) {
 		}
 	}
 }
+
+// TestClientGoneBehindLimit checks a connection that has stopped reading, so that it does not get to the end of its input.
+func TestClientGoneBehindLimit(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux shows a close behind unread bytes")
+	}
+	p := newLingering()
+	defer close(p.release)
+	_, addr := start(t, Options{Handler: p, Limits: Limits{MaxConnRequests: 1}})
+	c := connect(t, addr, cql.V4, wire.NoCompression)
+	c.query(1, "read")
+	c.query(2, "read")
+	if err := c.net.Close(); err != nil {
+		t.Fatal(err)
+	}
+	harness.Await(t, "the work ends", func() bool { return len(p.ended) > 0 })
+}

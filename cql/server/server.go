@@ -45,7 +45,10 @@ type Options struct {
 	// survive a kill of the process. If it returns an error, the connection is closed and the answers are not sent.
 	FlushLog func() error
 	// Refusal, unless nil, is called for each message. If it returns an error, the client gets that error, and the handler is not called.
-	Refusal func() error
+	// The parameter is true if the message begins a login.
+	Refusal func(login bool) error
+	// Failed, unless nil, is called with each error that answers a request. If it returns an error, the client gets that one instead.
+	Failed func(*cql.Error) error
 	// Scheduler shares the node between its clients. Nil means a scheduler of the server's own.
 	Scheduler *fair.Scheduler
 	// Logger receives messages about connections; nil discards them.
@@ -58,7 +61,8 @@ type Server struct {
 	auth     Authenticator
 	mirror   bool
 	flushLog func() error
-	refusal  func() error
+	refusal  func(login bool) error
+	failed   func(*cql.Error) error
 	limits   Limits
 	onlyV5   *atomic.Bool
 	history  *History
@@ -113,7 +117,7 @@ var ErrClosed = errors.New("server closed")
 // New returns a server without listeners.
 func New(o Options) *Server {
 	s := &Server{
-		handler: o.Handler, auth: o.Auth, mirror: o.MirrorPayloads, flushLog: o.FlushLog, refusal: o.Refusal, limits: o.Limits.withDefaults(), log: o.Logger,
+		handler: o.Handler, auth: o.Auth, mirror: o.MirrorPayloads, flushLog: o.FlushLog, refusal: o.Refusal, failed: o.Failed, limits: o.Limits.withDefaults(), log: o.Logger,
 		listeners: make(map[net.Listener]struct{}), conns: make(map[*Conn]struct{}), places: make(map[*Conn]*list.Element),
 		addresses: make(map[netip.Addr]*address), done: make(chan struct{}), ended: make(chan struct{}),
 	}
@@ -123,7 +127,7 @@ func New(o Options) *Server {
 		s.scheduler = fair.New(fair.Options{})
 	}
 	if s.refusal == nil {
-		s.refusal = func() error { return nil }
+		s.refusal = func(bool) error { return nil }
 	}
 	if s.flushLog == nil {
 		s.flushLog = func() error { return nil }
@@ -193,7 +197,8 @@ func (s *Server) start(nc net.Conn) {
 		s.mu.Unlock()
 		c.Close()
 		return
-	case len(s.conns) >= s.limits.MaxConnections || group != nil && group.conns >= s.limits.MaxConnectionsPerAddress:
+	case len(s.conns) >= s.limits.MaxConnections || group != nil && group.conns >= s.limits.MaxConnectionsPerAddress,
+		s.limits.Descriptors != nil && !s.limits.Descriptors.Borrow():
 		s.mu.Unlock()
 		s.refused.Add(1)
 		if tcp, ok := nc.(*net.TCPConn); ok {
@@ -246,6 +251,9 @@ func (s *Server) leave(c *Conn) {
 
 // remove removes c from the server.
 func (s *Server) remove(c *Conn) {
+	if s.limits.Descriptors != nil {
+		s.limits.Descriptors.Return()
+	}
 	s.mu.Lock()
 	delete(s.conns, c)
 	s.connections.Add(-1)

@@ -32,7 +32,7 @@ func (c *Conn) mayShare(n int) bool {
 	}
 	// Requests are not shared if there is a rate limit, if the server refuses them, or if the client has set THROW_ON_OVERLOAD. These
 	// features must decide about the requests one after another.
-	return n >= backlogBytes && stage(c.stage.Load()) == stageReady && !c.throw && c.srv.rate == nil && c.srv.refusal() == nil &&
+	return n >= backlogBytes && stage(c.stage.Load()) == stageReady && !c.throw && c.srv.rate == nil && c.srv.refusal(false) == nil &&
 		!c.srv.large.used.Reaches(c.srv.large.limit/2) // otherwise decoding ahead could wait for the memory of a large message
 }
 

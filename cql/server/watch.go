@@ -118,7 +118,7 @@ func (r *Request) answerInstead(err error) {
 	c := r.conn
 	e, _ := wire.AsError(err)
 	out := c.newOutput()
-	out.End(wire.AppendError(out.Begin(), r.Version, e), wire.Header{Version: r.Version, Response: true, Stream: r.Stream, Opcode: wire.OpError}, nil)
+	out.End(wire.AppendError(out.Begin(), r.Version, c.srv.noteFailure(e)), wire.Header{Version: r.Version, Response: true, Stream: r.Stream, Opcode: wire.OpError}, nil)
 	c.enqueue(out)
 	c.srv.lost.Add(1)
 	c.left()

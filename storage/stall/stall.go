@@ -22,16 +22,16 @@ const (
 	kinds
 )
 
-// limits says how long each kind of operation may run before it counts as stalled. The sync of a large SSTable takes seconds on a sound
-// disk, and no request waits for it, so its limit is much longer.
+// limits says how long each kind of operation may run before it counts as stalled, and before the disk counts as stopped. The sync of
+// a large SSTable takes seconds on a sound disk, and no request waits for it, so its limit is much longer.
 var limits = [kinds]struct {
-	name string
-	most time.Duration
+	name          string
+	most, stopped time.Duration
 }{
-	read:        {"reads", 750 * time.Millisecond},
-	logWrite:    {"writes of the log", 750 * time.Millisecond},
-	logSync:     {"syncs of the log", 1500 * time.Millisecond},
-	otherChange: {"writes or syncs of data files", 30 * time.Second},
+	read:        {"reads", 750 * time.Millisecond, 10 * time.Second},
+	logWrite:    {"writes of the log", 750 * time.Millisecond, 6 * time.Second},
+	logSync:     {"syncs of the log", 1500 * time.Millisecond, 10 * time.Second},
+	otherChange: {"writes or syncs of data files", 30 * time.Second, 2 * time.Minute},
 }
 
 const (
@@ -58,6 +58,8 @@ type Status struct {
 	LogStalled bool
 	// Hung is true if an operation has been running for seconds.
 	Hung bool
+	// Stopped is true while an operation runs for longer than any request would wait. LogWriteStopped is true if it is a write of a log.
+	Stopped, LogWriteStopped bool
 }
 
 // Watch measures how long the operations of a file system run. It is safe for concurrent use.
@@ -166,6 +168,9 @@ func (w *Watch) judge(oldFault string) (s Status) {
 		if r.age >= limits[k].most {
 			s.Fault = cmp.Or(s.Fault, fmt.Sprintf("its disk takes more than %v for %s", limits[k].most, limits[k].name))
 			s.Hung = s.Hung || r.age >= hungAfter
+			if r.age >= limits[k].stopped {
+				s.Stopped, s.LogWriteStopped = true, s.LogWriteStopped || k == logWrite
+			}
 			if k == logWrite || k == logSync {
 				w.logStallLeft = hungAfter // long enough for the next slow operation to reach its limit
 			}

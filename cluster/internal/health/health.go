@@ -6,6 +6,7 @@ package health
 
 import (
 	"encoding/json"
+	"math"
 	"net/netip"
 	"sync"
 	"sync/atomic"
@@ -17,6 +18,16 @@ import (
 
 // Interval is how often Monitor.Tick must be called.
 const Interval = 250 * time.Millisecond
+
+// Never is the round trip of a dead link.
+const Never time.Duration = math.MaxInt64
+
+// Epochs says how far a node has applied the metadata.
+type Epochs struct {
+	Epoch uint64 `json:"epoch"`
+	// Vital is the epoch of the last change that a node must have in order to answer correctly (see Changes).
+	Vital uint64 `json:"vital,omitempty"`
+}
 
 // Host gives a Monitor its clock and its network.
 type Host interface {
@@ -30,8 +41,11 @@ type Observation struct {
 	Disk stall.Status
 	// Rested is how much longer than Interval the node has meant to wait since the last tick (see Monitor.Calm).
 	Rested time.Duration
-	// Epoch is the epoch of the metadata that the node has applied.
-	Epoch uint64
+	// Failed is true if a client's request has failed since the last tick, in a way that a fault of the node could explain. Servable is
+	// true if a client has sent a request for which enough replicas were in reach.
+	Failed, Servable bool
+	// Timeout is the shortest time for which the node's reads and writes wait for a replica.
+	Timeout time.Duration
 	// HearsLeader is true if the node is in contact with the leader of the metadata log, or is that leader.
 	HearsLeader bool
 	// Successors lists the other voters of the metadata log while this node leads it.
@@ -51,16 +65,26 @@ type Peer struct {
 type Verdict struct {
 	// Fault says what is wrong with this node, or is empty. Like all causes here, it completes the sentence "The node is sick: ...".
 	Fault string
-	// Unready is true if clients are better served by other nodes. Refusing is true if this node cannot even coordinate their requests.
+	// Unready is true if clients are better served by other nodes. Refusing is true if this node can answer no request.
 	Unready, Refusing bool
+	// RoundTrip is 0 unless requests have failed because this node's links do. Then it is the round trip of the best link.
+	RoundTrip time.Duration
+	// Behind is true if the node lacks a change of the metadata which clients may already rely on.
+	Behind bool
 	// RefusingSchema is true if clients should take their schema changes to other nodes. Such a change needs this node's own log and its
 	// link to the leader, so no other replica can stand in.
 	RefusingSchema bool
 	// Suspects holds the peers that requests should not wait for.
 	Suspects map[netip.AddrPort]Suspicion
+	// Skipped lists the peers that may still serve clients, but for which a schema change would wait in vain.
+	Skipped []netip.AddrPort
 	// Successors lists the nodes that should take over the leadership of the metadata log from this node, the best first.
 	Successors []netip.AddrPort
 }
+
+// TooSlowFor reports whether a request that needs a peer within the given timeout should go to another node. Round trips vary, so half the
+// timeout is too much once requests have failed.
+func (v *Verdict) TooSlowFor(timeout time.Duration) bool { return v.RoundTrip > timeout/2 }
 
 // Suspicion says why a peer is avoided.
 type Suspicion struct {
@@ -72,8 +96,8 @@ type Suspicion struct {
 // report is what a node says of itself, in both directions of a messaging.Health call. Nodes of different versions exchange it, so a field
 // must keep its name and its meaning.
 type report struct {
+	Epochs
 	Fault       string `json:"fault,omitempty"`
-	Epoch       uint64 `json:"epoch"`
 	HearsLeader bool   `json:"hears_leader"`
 	// Unreached counts the peers that are down or whose links are slow.
 	Unreached int `json:"unreached"`
@@ -81,12 +105,16 @@ type report struct {
 	SuspectsReceiver bool `json:"suspects_receiver,omitempty"`
 	// LinkFails is true if the sender's probes of that node are late.
 	LinkFails bool `json:"link_fails,omitempty"`
+	// SkipsReceiver is true if the sender's schema changes do not wait for that node.
+	SkipsReceiver bool `json:"skips_receiver,omitempty"`
+	// RefusesSchema is the sender's Verdict.RefusingSchema.
+	RefusesSchema bool `json:"refuses_schema,omitempty"`
 }
 
 // Monitor judges a node and its peers. It is safe for concurrent use.
 type Monitor struct {
 	host    Host
-	epoch   func() uint64
+	epochs  func() Epochs
 	verdict atomic.Pointer[Verdict]
 
 	mu     sync.Mutex // guards the rest, and all peers
@@ -95,10 +123,9 @@ type Monitor struct {
 	ticked time.Time
 }
 
-// New returns a Monitor that answers the probes of other nodes. The function "epoch" returns the epoch of the metadata that the node has
-// applied. It must not block.
-func New(host Host, epoch func() uint64) *Monitor {
-	m := &Monitor{host: host, epoch: epoch, peers: map[netip.AddrPort]*peer{}}
+// New returns a Monitor that answers the probes of other nodes. The function "epochs" is never called twice at once, and must not block.
+func New(host Host, epochs func() Epochs) *Monitor {
+	m := &Monitor{host: host, epochs: epochs, peers: map[netip.AddrPort]*peer{}}
 	m.verdict.Store(new(Verdict))
 	host.Handle(messaging.Probe, func(q *messaging.Request, reply func([]byte, error)) {
 		if reply != nil {
@@ -109,7 +136,8 @@ func New(host Host, epoch func() uint64) *Monitor {
 		m.mu.Lock()
 		own := m.self.report
 		if p := m.peers[q.From]; p != nil {
-			p.takeReport(q.Body, host.Now())
+			p.called = host.Now()
+			m.takeReport(p, q.Body)
 			own = m.reportFor(p, host.Now())
 		}
 		m.mu.Unlock()
@@ -142,9 +170,9 @@ func (m *Monitor) Tick(o *Observation) *Verdict {
 	m.ticked = now
 	peers := m.track(o.Peers)
 	for _, p := range peers {
-		p.judge(now, ownDelay)
+		p.judge(now, ownDelay, o.Disk.LogStalled)
 	}
-	v := m.self.judge(o, peers, now, ownDelay)
+	v := m.self.judge(o, m.epochs(), peers, now, ownDelay)
 	for _, p := range peers {
 		if s, suspected := p.suspicion(now); suspected {
 			if v.Suspects == nil {
@@ -153,8 +181,12 @@ func (m *Monitor) Tick(o *Observation) *Verdict {
 			s.Confirmed = s.Confirmed && v.Fault == ""
 			v.Suspects[p.Address] = s
 		}
-		m.contact(p, o, now)
+		if p.skipped(now) && (p.Up || now.Sub(p.reported) < reportTimeout) {
+			v.Skipped = append(v.Skipped, p.Address)
+		}
 	}
+	m.sendProbes(peers, now)
+	m.sendReports(peers, now)
 	m.verdict.Store(v)
 	return v
 }
@@ -186,47 +218,4 @@ func (m *Monitor) track(observed []Peer) []*peer {
 		m.peers[p.Address] = p
 	}
 	return peers
-}
-
-func (m *Monitor) reportFor(p *peer, now time.Time) report {
-	own := m.self.report
-	own.SuspectsReceiver, own.LinkFails, own.Epoch = p.troubleLasts(now), p.linkFails(), m.epoch()
-	return own
-}
-
-// contact sends a peer a probe and this node's report, if they are due. A host never runs a callback before its Call has returned.
-func (m *Monitor) contact(p *peer, o *Observation, now time.Time) {
-	call := func(busy *bool, message messaging.Message, done func([]byte, error)) {
-		*busy = true
-		m.host.Call(p.Address, message, func(reply []byte, err error) {
-			m.mu.Lock()
-			defer m.mu.Unlock()
-			*busy = false
-			done(reply, err)
-		})
-	}
-	probed := p.needsProbe(now)
-	if probed && !p.probing {
-		call(&p.probing, messaging.Message{Verb: messaging.Probe, Body: p.probe(), Timeout: p.limit()}, p.takeProbe)
-	}
-	announce := m.self.report.Fault != "" && now.Sub(p.reportSent) >= announceEvery
-	// A stalled log holds back heartbeats, so peers that seem to be down may still get a report.
-	if (p.Up || o.Disk.LogStalled) && !p.reporting && (probed || announce || p.reportWanted) {
-		body, _ := json.Marshal(m.reportFor(p, now)) // it cannot fail
-		p.reportSent = now
-		call(&p.reporting, messaging.Message{Verb: messaging.Health, Body: body, Timeout: reportTimeout}, func(reply []byte, _ error) {
-			p.takeReport(reply, m.host.Now())
-			m.refuseIfBehind(p)
-		})
-	}
-	p.reportWanted = false
-}
-
-// refuseIfBehind acts at once on the report of a peer that has metadata which this node cannot get. A schema change waits for a sick node
-// only a little longer than one Interval, so the next tick would be too late.
-func (m *Monitor) refuseIfBehind(p *peer) {
-	if v := *m.verdict.Load(); v.Unready && v.RefusingSchema && p.report.Epoch > m.epoch() {
-		v.Refusing = true
-		m.verdict.Store(&v)
-	}
 }

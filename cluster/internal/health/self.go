@@ -13,11 +13,9 @@ const (
 	maxWitnesses = 4
 	// settleTime is how long a finding must last before the node acts on it. The peers need that time to notice a fault that all share.
 	settleTime = time.Second
-	// refuseAfter is how long all links must fail before the node refuses clients. By then their writes would begin to time out.
-	refuseAfter = 1500 * time.Millisecond
 	// applyTime is how long a node without another fault may take to apply one change of the metadata.
 	applyTime = 10 * time.Second
-	// cutOffTime is how long a node that hears no peer stays unready. After that it must assume that it is the last one.
+	// cutOffTime is how long a node that hears no peer may stay unready. After that it must assume that it is the last one.
 	cutOffTime = 2 * time.Minute
 )
 
@@ -37,57 +35,89 @@ func (c *condition) lasts(holds bool, least time.Duration, now time.Time) bool {
 // self is what a Monitor remembers of its own node.
 type self struct {
 	report report
-	// refusing is true if the last tick has refused clients because of failing links.
-	refusing bool
+	// failing is true if a client's request has failed during the current trouble. Probes alone never take a node out of service.
+	failing bool
+	// servable is the last time at which Observation.Servable was true.
+	servable time.Time
 	// paused is the last time at which the process woke from a long pause.
 	paused time.Time
 
 	// The conditions whose names end in Alone hold while the witnesses do not share this node's trouble.
-	leaderless, leaderlessAlone          condition
-	faulty, faultyAlone                  condition
-	isolated, lagging, cutOff, outranked condition
+	leaderless, leaderlessAlone condition
+	faulty, faultyAlone         condition
+	lagging, cutOff, outranked  condition
 }
 
-// judge decides whether this node is sick, and whether it should leave its work to others.
-func (s *self) judge(o *Observation, peers []*peer, now time.Time, ownDelay time.Duration) *Verdict {
-	witnesses := sliceutil.Filter(peers, func(p *peer) bool { return p.SameDC && (p.Up || p.linkFails()) })
-	witnesses = witnesses[:min(len(witnesses), maxWitnesses)]
-	// A node that refuses its clients takes them back only after eight punctual probes, because a lossy link is quick now and then.
-	fails := func(p *peer) bool { return p.linkFails() || s.refusing && p.lateProbes&0xff != 0 }
-	isolated := len(witnesses) > 1 && sliceutil.All(witnesses, fails)
-	behind, leaderless := s.isBehind(o, peers, now), s.isLeaderlessAlone(o, witnesses, now)
+// witnessesAmong returns the peers with which a node compares itself.
+func witnessesAmong(peers []*peer) []*peer {
+	near := sliceutil.Filter(peers, func(p *peer) bool { return p.SameDC && (p.Up || p.linkFails()) })
+	return near[:min(len(near), maxWitnesses)]
+}
+
+// isolated reports whether so many links fail that the fault is probably this node's.
+func isolated(witnesses []*peer) bool {
+	return len(witnesses) > 1 && sliceutil.All(witnesses, (*peer).linkFails)
+}
+
+// judge decides whether this node is sick, and which work it should leave to others.
+func (s *self) judge(o *Observation, own Epochs, peers []*peer, now time.Time, ownDelay time.Duration) *Verdict {
+	witnesses := witnessesAmong(peers)
+	ahead := sliceutil.Filter(peers, func(p *peer) bool { return p.reportedSince(time.Time{}, now) && p.report.Epoch > own.Epoch })
+	stuck := s.lagging.lasts(len(ahead) > 0 && own.Epoch == s.report.Epoch, applyTime, now)
+	// Raft must sync its entries, so a slow disk alone can keep the node from hearing the leader.
+	leaderless := s.isLeaderlessAlone(o, witnesses, now) && !o.Disk.LogStalled
 
 	v := &Verdict{Fault: o.Disk.Fault}
 	switch {
-	case isolated && !o.Disk.LogStalled:
+	case isolated(witnesses) && !o.Disk.LogStalled:
 		v.Fault = "its messages to or from all nodes near it are late or lost"
 	case v.Fault != "":
 	case leaderless:
 		v.Fault = "it does not hear the leader of the metadata log, although other nodes do"
-	case behind:
+	case stuck:
 		v.Fault = "it does not apply the changes of the schema or the ring that other nodes have"
+	}
+	if s.failing = (s.failing || o.Failed) && (v.Fault != "" || !o.HearsLeader); o.Servable {
+		s.servable = now
 	}
 	alone := (s.faulty.lasts(v.Fault != "", settleTime, now) || leaderless) && mostAreWell(witnesses, s.faulty.since, now)
 	// When a cut link comes back, reports may arrive before a probe has succeeded. So the node takes one more look.
-	v.Unready = s.faultyAlone.lasts(alone, 2*Interval, now)
-	// Peers that cannot reach a node do not wait for it to apply a schema change, and cannot send it large answers.
-	unreachable := leaderless && o.Disk.Fault == ""
-	v.Refusing = (s.isolated.lasts(isolated, refuseAfter, now) || behind || unreachable) && v.Unready
-	s.refusing = v.Refusing && isolated
-	// A stalled log holds back heartbeats, so that all peers may seem to be down although no link is cut.
-	cutOff := isolated && !o.Disk.LogStalled && !slices.ContainsFunc(peers, func(p *peer) bool { return p.Up })
-	v.Unready = !s.cutOff.lasts(cutOff, cutOffTime, now) && cutOff || v.Unready
-	v.RefusingSchema = leaderless || v.Unready && (isolated || !o.HearsLeader || o.Disk.LogStalled)
+	if s.faultyAlone.lasts(alone, 2*Interval, now) {
+		if s.failing && isolated(witnesses) {
+			v.RoundTrip = slices.Min(sliceutil.Map(witnesses, func(p *peer) time.Duration { return p.roundTrip(now) }))
+		}
+		v.Refusing = o.Disk.LogWriteStopped
+		v.Unready = o.Disk.Stopped || v.TooSlowFor(o.Timeout) || s.failing && (leaderless || stuck)
+	}
+	v.RefusingSchema = v.Unready && (!o.HearsLeader || v.RoundTrip == Never || o.Disk.Stopped && o.Disk.LogStalled)
+	// A node without witnesses may be the last one, so it stays ready while it is of use to any client.
+	cutOff := isolated(witnesses) && !slices.ContainsFunc(peers, func(p *peer) bool { return p.Up })
+	if expired := s.cutOff.lasts(cutOff, cutOffTime, now); cutOff {
+		v.RoundTrip, v.RefusingSchema = 0, s.failing && !expired
+		v.Unready = v.RefusingSchema && s.servable.Before(s.cutOff.since.Add(2*Interval))
+	}
+	for _, p := range ahead {
+		if stuck || v.Fault != "" && p.report.SkipsReceiver {
+			v.compare(own, p.report.Epochs)
+		}
+	}
 
-	s.prepareReport(v.Fault, o, peers, witnesses, now, ownDelay)
+	s.report = report{Epochs: own, Fault: v.Fault, HearsLeader: o.HearsLeader, RefusesSchema: v.RefusingSchema}
+	s.planContacts(peers, witnesses, now, ownDelay)
 	v.Successors = s.successors(o, peers, now)
 	return v
 }
 
-// prepareReport updates what this node tells its peers, and decides which witnesses it asks and probes.
-func (s *self) prepareReport(fault string, o *Observation, peers, witnesses []*peer, now time.Time, ownDelay time.Duration) {
+// compare takes in the epochs of a peer whose schema changes no longer wait for this node.
+func (v *Verdict) compare(own, peer Epochs) {
+	if v.Behind = v.Behind || peer.Epoch > own.Epoch; peer.Vital > own.Epoch {
+		v.Unready, v.Refusing = true, true
+	}
+}
+
+// planContacts counts the peers that this node does not reach, and decides which witnesses it asks and probes.
+func (s *self) planContacts(peers, witnesses []*peer, now time.Time, ownDelay time.Duration) {
 	slowLink := func(p *peer) bool { return now.Sub(p.linkFailed) <= holdTime }
-	s.report = report{Fault: fault, Epoch: o.Epoch, HearsLeader: o.HearsLeader}
 	s.report.Unreached = sliceutil.Count(peers, func(p *peer) bool { return !p.Up || slowLink(p) })
 	if ownDelay > settleTime {
 		s.paused = now
@@ -97,11 +127,10 @@ func (s *self) prepareReport(fault string, o *Observation, peers, witnesses []*p
 		s.report.Unreached = len(peers)
 	}
 	// If one link is slow, the node checks its other links, because the fault may be its own.
-	checkLinks := slices.ContainsFunc(peers, slowLink)
+	checkLinks := slices.ContainsFunc(peers, func(p *peer) bool { return p.linkFailed.Equal(now) })
 	for _, p := range witnesses {
-		if p.reportWanted = fault != "" || !o.HearsLeader || !s.lagging.since.IsZero(); checkLinks {
-			p.probeUntil = now.Add(probeTime)
-		}
+		p.reportWanted = s.report.Fault != "" || !s.report.HearsLeader || !s.lagging.since.IsZero()
+		p.probeWanted = p.probeWanted || checkLinks
 	}
 }
 
@@ -111,12 +140,6 @@ func mostAreWell(witnesses []*peer, since, now time.Time) bool {
 	heard := sliceutil.Filter(witnesses, func(p *peer) bool { return p.reportedSince(since, now) })
 	well := sliceutil.Count(heard, func(p *peer) bool { return p.report.Fault == "" && p.report.SuspectsReceiver })
 	return well > sliceutil.Count(heard, func(p *peer) bool { return p.report.Fault != "" })
-}
-
-// isBehind reports whether a peer has newer metadata, which this node cannot be expected to apply soon.
-func (s *self) isBehind(o *Observation, peers []*peer, now time.Time) bool {
-	lags := slices.ContainsFunc(peers, func(p *peer) bool { return p.reportedSince(time.Time{}, now) && p.report.Epoch > o.Epoch })
-	return s.lagging.lasts(lags && o.Epoch == s.report.Epoch, applyTime, now) || lags && (!o.HearsLeader || o.Disk.Fault != "")
 }
 
 // isLeaderlessAlone reports whether the metadata log has a leader that this node does not hear, or whether no leader could reach it.

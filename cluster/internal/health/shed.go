@@ -2,14 +2,17 @@ package health
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql"
 )
 
 const (
-	// stuckBytes limits the memory of the requests of one verb that wait for a hung disk.
+	// stuckBytes limits the memory of the requests of one verb that a hung disk holds beyond their deadlines.
 	stuckBytes = 4 << 20
+	// longestWait is the time after which a request counts as stuck even if its deadline is later.
+	longestWait = 5 * time.Second
 	// goroutineBytes estimates the stack of a request that waits.
 	goroutineBytes = 16 << 10
 )
@@ -17,7 +20,7 @@ const (
 var errHung = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the node's disk hangs"}
 
 // Shed limits the requests that a handler may hold while the disk hangs. Each such request keeps a goroutine, which no timeout can end, so a
-// busy node would soon run out of memory. Requests that do not need the disk end at once, and stay below the limit.
+// busy node would soon run out of memory. Only overdue requests count, so a burst of requests that do not need the disk is served.
 func Shed(hung func() bool, handle messaging.Handler) messaging.Handler {
 	// Each hang gets a new counter, because a handler need not answer a request that has expired.
 	var stuck atomic.Pointer[atomic.Int64]
@@ -44,9 +47,11 @@ func Shed(hung func() bool, handle messaging.Handler) messaging.Handler {
 			return
 		}
 		cost := int64(len(q.Body) + goroutineBytes)
-		held.Add(cost)
+		overdue := time.AfterFunc(min(time.Until(q.Deadline), longestWait), func() { held.Add(cost) })
 		handle(q, func(body []byte, err error) {
-			held.Add(-cost)
+			if !overdue.Stop() {
+				held.Add(-cost)
+			}
 			answer(body, err)
 		})
 	}

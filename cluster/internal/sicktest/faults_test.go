@@ -13,13 +13,16 @@ import (
 type fault struct {
 	name string
 	link sicknet.Fault
-	// disk lists the operations that are delayed.
+	// disk lists the operations that are delayed, on the files whose names contain "file".
+	file  string
 	disk  []vfs.Op
 	delay time.Duration
 	// during, unless nil, runs while the fault lasts.
 	during func(*ward)
 	// absent is true if the node's own clients cannot expect answers, because its process is stopped.
 	absent bool
+	// slow is true if the requests that need the node may be slow, because it can still answer them.
+	slow bool
 	// cause, unless empty, is part of the reason that the node must give for not being ready.
 	cause string
 }
@@ -46,14 +49,14 @@ var faults = []fault{
 			time.Sleep(3 * time.Second)
 		}
 	}},
-	{name: "sync-slow", disk: syncs, delay: 3 * time.Second, cause: "syncs of the log"},
+	{name: "sync-slow", disk: syncs, delay: 3 * time.Second, slow: true},
 	{name: "sync-hangs", disk: syncs, delay: hang, cause: "syncs of the log"},
-	{name: "read-slow", disk: []vfs.Op{vfs.OpRead}, delay: time.Second, cause: "for reads"},
+	{name: "read-slow", disk: []vfs.Op{vfs.OpRead}, delay: time.Second},
 	{name: "read-hangs", disk: []vfs.Op{vfs.OpRead}, delay: hang, cause: "for reads"},
-	{name: "write-slow", disk: []vfs.Op{vfs.OpWrite}, delay: time.Second, cause: "writes of the log"},
+	{name: "write-slow", disk: []vfs.Op{vfs.OpWrite}, delay: time.Second, slow: true},
 	{name: "disk-hangs", disk: allOps, delay: hang, cause: "its disk"},
-	{name: "link-slow", link: sicknet.Fault{Delay: 400 * time.Millisecond}, cause: "late or lost"},
-	{name: "lossy", link: sicknet.Fault{Loss: 0.2}, cause: "late or lost"},
+	{name: "link-slow", link: sicknet.Fault{Delay: 400 * time.Millisecond}, slow: true},
+	{name: "lossy", link: sicknet.Fault{Loss: 0.2}, slow: true},
 	{name: "deaf", link: sicknet.Fault{Deaf: true}, cause: "late or lost"},
 	{name: "no-inbound", link: sicknet.Fault{NoInbound: true}, cause: "the leader"},
 	{name: "no-outbound", link: sicknet.Fault{NoOutbound: true}, cause: "late or lost"},

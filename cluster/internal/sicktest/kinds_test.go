@@ -20,13 +20,18 @@ type kind struct {
 	text       string
 }
 
-var tables = []string{
-	"CREATE TABLE k.cold (k int PRIMARY KEY, g int, v blob)", "CREATE INDEX ON k.cold (g) USING 'sai'",
+var plainTables = []string{
+	"CREATE TABLE k.cold (k int PRIMARY KEY, g int, v blob)",
 	"CREATE TABLE k.hot (k int PRIMARY KEY, v blob)",
 	"CREATE TABLE k.locks (k int PRIMARY KEY, v int)",
 	"CREATE TABLE k.counts (k int PRIMARY KEY, n counter)",
 	"CREATE TABLE k.accounts (k int PRIMARY KEY, v int) WITH transactional_mode = 'full'",
 	"CREATE TABLE k.altered (k int PRIMARY KEY)",
+}
+
+// derivedTables adds an index, a feed and a view.
+var derivedTables = []string{
+	"CREATE INDEX ON k.cold (g) USING 'sai'",
 	"CREATE TABLE k.fed (k int PRIMARY KEY)", "CREATE CHANGEFEED f FOR k.fed",
 	"CREATE TABLE k.base (k int PRIMARY KEY, v int)",
 	"CREATE MATERIALIZED VIEW k.by_v AS SELECT * FROM k.base WHERE k IS NOT NULL AND v IS NOT NULL PRIMARY KEY (v, k)",
@@ -55,6 +60,10 @@ var kinds = []kind{
 	{"login", "Use", cql.One, "USE k"},
 	{"feed", "Feed", cql.One, "ALTER CHANGEFEED f RESCAN"},
 	{"ddl", "Schema", cql.One, "ALTER TABLE k.altered WITH comment = 'NEW'"},
+}
+
+func kindNamed(name string) kind {
+	return kinds[slices.IndexFunc(kinds, func(k kind) bool { return k.name == name })]
 }
 
 // TestNoKindIsLeftOut checks that the load has each kind of plan. TRUNCATE needs all nodes, so it fails beside a dead node too.

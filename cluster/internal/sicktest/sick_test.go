@@ -22,8 +22,8 @@ const (
 	// A cluster has noticeTime to find a sick node. Later requests must end within slowRequest.
 	noticeTime  = 5 * time.Second
 	slowRequest = 500 * time.Millisecond
-	// A node that no peer answers has no witnesses, so its own clients wait for the failure detector, whose timing is random.
-	detectorTime = 9 * time.Second
+	// A node refuses requests only after some have failed or its disk has stopped. Until then its own clients and schema changes may wait.
+	refusalTime = 13 * time.Second
 )
 
 // withoutDDL leaves the metadata unchanged, so that a sick node has no reason to refuse what it can still serve.
@@ -68,16 +68,20 @@ func endure(t *testing.T, w *ward, f fault) {
 		beside.Go(func() { f.during(w) })
 	}
 	beside.Go(func() {
-		time.Sleep(noticeTime + time.Second)
-		for node := range w.Nodes {
-			if ready := w.page(node, "ready"); node != w.sick && ready != "ok\n" || node == w.sick && !strings.Contains(ready, f.cause) {
-				t.Errorf("/ready of node %d says %q", node, ready)
-			}
-		}
+		w.check(w.load(noticeTime+2*time.Second, kinds), "early in the fault", func(r *result) bool {
+			return r.sent < noticeTime || r.node == w.sick || !slices.Contains(withoutDDL, r.kind)
+		})
 	})
-	w.check(w.load(noticeTime+5*time.Second, kinds), "during the fault", func(r *result) bool {
+	beside.Go(func() { w.load(refusalTime, []kind{kindNamed("write"), kindNamed("read")}) })
+	time.Sleep(refusalTime)
+	for node := range w.Nodes {
+		if ready := w.page(node, "ready"); node != w.sick && ready != "ok\n" || node == w.sick && !strings.Contains(ready, f.cause) {
+			t.Errorf("/ready of node %d says %q", node, ready)
+		}
+	}
+	w.check(w.load(2*time.Second, kinds), "late in the fault", func(r *result) bool {
 		refused := r.took <= slowRequest && hasCode(r.err, cql.CodeBootstrapping, cql.CodeUnavailable, cql.CodeCredentials)
-		return r.sent < noticeTime || r.node == w.sick && (f.absent || refused || (f.link.NoOutbound || f.link.Deaf) && r.sent < detectorTime)
+		return r.node == w.sick && (f.absent || f.slow || refused) || f.slow && r.err == nil && !slices.Contains(withoutDDL, r.kind)
 	})
 	beside.Wait()
 	w.inflict(fault{})
@@ -99,7 +103,7 @@ func (w *ward) check(results []*result, when string, excused func(*result) bool)
 		}
 	}
 	if bad > 0 {
-		w.T.Fatalf("%d of %d requests were not served. The nodes have logged:\n%s", bad, len(results), w.Logged())
+		w.T.Errorf("%d of %d requests were not served. The nodes have logged:\n%s", bad, len(results), w.Logged())
 	}
 }
 
@@ -111,6 +115,7 @@ func TestServesWithoutOwnDisk(t *testing.T) {
 			w.must(w.Nodes[w.sick].Flush(t.Context(), "k"))
 			w.inflict(f, w.sick)
 			w.check(w.load(noticeTime+time.Second, withoutDDL), f.name, func(r *result) bool { return r.sent < noticeTime })
+			time.Sleep(refusalTime - noticeTime)
 			checkup, _ := w.TryTool(0, "-u app -pw app checkup")
 			ownCheckup, _ := w.TryTool(w.sick, "-u app -pw app checkup")
 			for text, wanted := range map[string][]string{
@@ -162,23 +167,30 @@ func TestSuspectStaysAvailable(t *testing.T) {
 		for _, r := range w.load(2*noticeTime, []kind{{level: cql.All, text: "UPDATE k.hot SET v = BLOB WHERE k = HOT"}}) {
 			w.must(r.err)
 		}
+		w.inflict(named("large-packets"), w.sick)
+		for _, r := range w.load(refusalTime, []kind{kindNamed("write")}) {
+			if hasCode(r.err, cql.CodeBootstrapping) {
+				t.Fatal(r.err)
+			}
+		}
 		if !strings.Contains(w.Logged(), "Requests avoid node 127.0.0.3") {
 			t.Error("the node was not suspected")
 		}
 	})
 }
 
-// TestSlowOnPurpose checks the faults that helenustest and the demo offer. A node that was slowed for its clients too goes on serving them.
+// TestSlowOnPurpose checks the faults that helenustest and the demo offer. A slow node is avoided, but goes on serving its clients.
 func TestSlowOnPurpose(t *testing.T) {
 	harness.Tier2(t)
 	harness.Bubble(t, func(t *testing.T) {
 		w := openWard(t, 1, 1, 2, "")
 		x := w.Nodes[w.sick]
 		for i, slow := range []func(time.Duration){x.SlowDisk, x.SlowLink, x.Slow} {
-			slow(time.Second)
+			avoided := strings.Count(w.Logged(), "Requests avoid node")
+			slow([]time.Duration{time.Second, 300 * time.Millisecond}[min(i, 1)])
 			results := w.load(noticeTime+2*time.Second, []kind{{level: cql.One, text: "UPDATE k.hot SET v = 0x WHERE k = HOT"}})
-			if err := results[len(results)-1].err; hasCode(err, cql.CodeBootstrapping) != (i < 2) {
-				t.Errorf("with fault %d, the node answers: %v", i, err)
+			if err := results[len(results)-1].err; err != nil || strings.Count(w.Logged(), "Requests avoid node") == avoided {
+				t.Errorf("with fault %d, the node is not avoided, or answers: %v", i, err)
 			}
 			x.Heal()
 			time.Sleep(30 * time.Second)
@@ -187,17 +199,23 @@ func TestSlowOnPurpose(t *testing.T) {
 	})
 }
 
-// TestNoStaleSchema checks that a schema change does not wait for a sick node, which then never says that a new table does not exist.
+// TestNoStaleSchema checks a node for which schema changes do not wait. It goes on serving the tables that it knows, but never says that a
+// new table does not exist, and takes no write to a dropped one.
 func TestNoStaleSchema(t *testing.T) {
 	harness.Tier2(t)
 	for _, f := range []fault{named("sync-hangs"), named("no-inbound")} {
 		harness.Bubble(t, func(t *testing.T) {
 			w := openWard(t, 1, 1, 2, "")
 			w.inflict(f, w.sick)
-			w.load(noticeTime+time.Second, withoutDDL)
-			w.must(w.send(0, kind{}, "CREATE TABLE k.fresh (k int PRIMARY KEY)"))
-			if err := w.send(w.sick, kind{level: cql.Quorum}, "SELECT * FROM k.fresh"); !hasCode(err, cql.CodeBootstrapping) {
-				t.Errorf("%s: the sick node answers: %v", f.name, err)
+			w.load(refusalTime, []kind{kindNamed("lwt")})
+			for _, step := range [][2]string{
+				{"CREATE TABLE k.fresh (k int PRIMARY KEY)", "SELECT * FROM k.fresh"}, {"DROP TABLE k.altered", "INSERT INTO k.altered (k) VALUES (1)"},
+			} {
+				w.must(w.send(w.sick, kind{level: cql.One}, "SELECT * FROM k.hot WHERE k = 1"))
+				w.must(w.send(0, kind{}, step[0]))
+				if err := w.send(w.sick, kind{level: cql.One}, step[1]); !hasCode(err, cql.CodeBootstrapping) {
+					t.Errorf("%s: after %s, the sick node answers: %v", f.name, step[0], err)
+				}
 			}
 		})
 	}

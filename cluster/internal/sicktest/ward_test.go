@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -48,16 +49,16 @@ type diskFault struct {
 	over  chan struct{}
 }
 
-// openWard starts data centers of three nodes each, with logins and permissions, and fills their tables.
-func openWard(t *testing.T, seed uint64, datacenters, sick int, settings string) *ward {
+// startWard starts nodes without tables, in data centers of the given size.
+func startWard(t *testing.T, seed uint64, nodes, perDC, sick int, settings string) *ward {
 	w := &ward{sick: sick, network: sicknet.New(seed), random: harness.Rand(seed), fresh: 1000}
 	w.disks.Store(&diskFault{over: make(chan struct{})})
-	settings += "\nauthenticator: PasswordAuthenticator\nauthorizer: CassandraAuthorizer\ncql_dialect: '6.0'\nmaterialized_views_enabled: true\nauto_repair: false\nnum_tokens: 4"
-	w.Site = site.Start(t, 3*datacenters, settings, func(o *localring.Options) {
+	settings += "\ncql_dialect: '6.0'\nmaterialized_views_enabled: true\nauto_repair: false\nnum_tokens: 4"
+	w.Site = site.Start(t, nodes, settings, func(o *localring.Options) {
 		set, started := o.Set, 0
 		o.Set = func(c *config.Config) error {
 			err := set(c)
-			c.DC = fmt.Sprint("dc", started/3)
+			c.DC = fmt.Sprint("dc", started/perDC)
 			started++
 			return err
 		}
@@ -68,6 +69,12 @@ func openWard(t *testing.T, seed uint64, datacenters, sick int, settings string)
 	for range w.Nodes {
 		w.idle = append(w.idle, make(chan *client.Conn, 1000))
 	}
+	return w
+}
+
+// openWard starts data centers of three nodes each, with logins and permissions, and fills their tables.
+func openWard(t *testing.T, seed uint64, datacenters, sick int, settings string) *ward {
+	w := startWard(t, seed, 3*datacenters, 3, sick, settings+"\nauthenticator: PasswordAuthenticator\nauthorizer: CassandraAuthorizer")
 	var admin *client.Conn
 	harness.AwaitSuccess(t, func() (err error) {
 		admin, err = w.Dial(0, client.Options{User: "cassandra", Password: "cassandra"})
@@ -78,7 +85,7 @@ func openWard(t *testing.T, seed uint64, datacenters, sick int, settings string)
 	const replication = " WITH replication = {'class': 'NetworkTopologyStrategy', 'replication_factor': 3}"
 	w.Run(admin, "CREATE ROLE app WITH LOGIN = true AND SUPERUSER = true AND HASHED PASSWORD = '"+string(hash)+"'", "CREATE ROLE reader")
 	w.Run(admin, "CREATE KEYSPACE k"+replication)
-	w.Run(admin, tables...)
+	w.Run(admin, slices.Concat(plainTables, derivedTables)...)
 	w.Run(admin, "ALTER KEYSPACE system_auth"+replication)
 	for k := range coldRows {
 		w.must(w.send(0, kind{level: cql.All}, w.fill(fmt.Sprintf("INSERT INTO k.cold (k, g, v) VALUES (%d, %[1]d, BLOB)", k), 0)))
@@ -103,8 +110,8 @@ func (w *ward) inflict(f fault, nodes ...int) {
 	close(w.disks.Swap(&diskFault{f, nodes, make(chan struct{})}).over)
 }
 
-func (w *ward) delayDisk(number int, op vfs.Op, _ string) error {
-	if d := w.disks.Load(); slices.Contains(d.nodes, number-1) && slices.Contains(d.disk, op) {
+func (w *ward) delayDisk(number int, op vfs.Op, name string) error {
+	if d := w.disks.Load(); slices.Contains(d.nodes, number-1) && slices.Contains(d.disk, op) && strings.Contains(name, d.file) {
 		select {
 		case <-time.After(d.delay):
 		case <-d.over:
@@ -144,7 +151,7 @@ func (w *ward) send(node int, k kind, text string) (err error) {
 	default:
 	}
 	if c == nil || k.name == "login" {
-		if c, err = w.Dial(node, client.Options{User: "app", Password: "app", Timeout: 6 * time.Second}); err != nil {
+		if c, err = w.Dial(node, client.Options{User: "app", Password: "app", Timeout: 12 * time.Second}); err != nil {
 			return err
 		}
 	}
