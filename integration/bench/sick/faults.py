@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass
+from functools import cache
 
 from .firewall import between, divert, dropping, established, inbound, links, outbound
 from .relay import Relay
@@ -30,6 +31,12 @@ class Fault:
     strict: bool = False
     # The requests of the first seconds do not count, because a server needs time to notice a fault.
     grace_seconds: int = 10
+    # Under a mild fault, the client uses only the sick node, and sends plain reads and writes at this level.
+    sole_level: str | None = None
+
+
+def mild(name: str, description: str, prepare: Callable[[Ring, int], Sickness], level: str) -> Fault:
+    return Fault(name, f"{description} The client uses only this node, at `{level}`.", prepare, strict=True, grace_seconds=0, sole_level=level)
 
 
 @contextmanager
@@ -38,12 +45,13 @@ def forgotten(ring: Ring, node: int) -> Iterator[None]:
         yield
 
 
-def slow_link(ring: Ring, node: int) -> Sickness:
+@cache
+def relay_of(ring: Ring, node: int) -> Relay:
     """Diverts the node's links through a relay for the rest of the run. The restart ends the connections that go around the relay."""
     relay = Relay()
     divert(node, relay.port)
     ring.restart(node)
-    return relay.delaying(0.4)
+    return relay
 
 
 @contextmanager
@@ -122,6 +130,10 @@ FAULTS = (
     Fault("forgotten", "A firewall forgets the node's open connections.", forgotten),
     Fault("restart", "The node restarts (counted from second 0).", restarted, grace_seconds=0),
     Fault("rolling", "All nodes restart in turn (counted from second 0).", lambda ring, n: restarted(ring, *NODES), grace_seconds=0),
-    # This fault comes last, because its relay stays.
-    Fault("link-slow", "The node's links take 400 ms each way.", slow_link),
+    mild("sync-7s", "Each sync takes 7 s.", slow_disk(SYNCS, 7), "QUORUM"),
+    mild("sync-9s", "Each sync takes 9 s.", slow_disk(SYNCS, 9), "ONE"),
+    mild("last-node", "The other two nodes fall silent.", lambda ring, n: dropping(*(m for x in NODES if x != n for m in links(x))), "ONE"),
+    # These faults come last, because their relay stays.
+    mild("link-150ms", "The node's links take 150 ms each way.", lambda ring, n: relay_of(ring, n).delaying(0.15), "QUORUM"),
+    Fault("link-slow", "The node's links take 400 ms each way.", lambda ring, n: relay_of(ring, n).delaying(0.4)),
 )

@@ -3,6 +3,7 @@
 import threading
 import time
 from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import count
 from random import Random
@@ -10,7 +11,7 @@ from random import Random
 from cassandra.cluster import Session
 
 from .report import Result
-from .workload import KINDS
+from .workload import KINDS, Kind
 
 PER_SECOND = sum(kind.per_second for kind in KINDS)
 # The driver gives up after 10 s. A request of which it has said nothing after this time counts as failed.
@@ -36,9 +37,10 @@ class Request:
 class Load:
     """A load that runs until it is closed. All times come from time.monotonic."""
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, kinds: Sequence[Kind]) -> None:
         self.session = session
-        self.statements = {kind.name: session.prepare(kind.statement) for kind in KINDS}
+        self.kinds = kinds
+        self.statements = {kind.name: session.prepare(kind.statement) for kind in kinds}
         self.requests: list[Request] = []
         self.closed = threading.Event()
         self.sender = threading.Thread(target=self.send)
@@ -49,11 +51,11 @@ class Load:
         self.sender.join()
 
     def send(self) -> None:
-        random, weights = Random(1), [kind.per_second for kind in KINDS]
+        random, weights = Random(1), [kind.per_second for kind in self.kinds]
         for due in count(time.monotonic(), 1 / PER_SECOND):
             if self.closed.wait(due - time.monotonic()):
                 return
-            kind = random.choices(KINDS, weights)[0]
+            kind = random.choices(self.kinds, weights)[0]
             request = Request(kind.name, due)
             self.requests.append(request)
             self.session.execute_async(self.statements[kind.name], kind.values(random)).add_callbacks(request.succeed, request.fail)

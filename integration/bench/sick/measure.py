@@ -1,11 +1,12 @@
 """Takes a ring through the faults, and lets it recover before each one."""
 
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 
 from cassandra import ConsistencyLevel, DriverException
 from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile, NoHostAvailable, Session
+from cassandra.policies import WhiteListRoundRobinPolicy
 from cassandra.query import SimpleStatement
 
 from . import firewall, workload
@@ -21,10 +22,12 @@ STRICT_SECONDS = 30
 
 
 @contextmanager
-def connected() -> Iterator[Session]:
-    """Opens a session at QUORUM, with the driver's default policies for balancing, retrying, reconnecting and timing out."""
-    profile = ExecutionProfile(consistency_level=ConsistencyLevel.QUORUM)
-    with Cluster([address(n) for n in NODES], protocol_version=5, execution_profiles={EXEC_PROFILE_DEFAULT: profile}) as cluster:
+def connected(nodes: Sequence[int] = NODES, level: str = "QUORUM") -> Iterator[Session]:
+    """Opens a session with the driver's default policies for retrying, reconnecting and timing out, and for balancing if it uses all nodes."""
+    addresses = [address(n) for n in nodes]
+    balancing = {} if nodes == NODES else {"load_balancing_policy": WhiteListRoundRobinPolicy(addresses)}
+    profile = ExecutionProfile(consistency_level=ConsistencyLevel.name_to_value[level], **balancing)
+    with Cluster(addresses, protocol_version=5, execution_profiles={EXEC_PROFILE_DEFAULT: profile}) as cluster:
         yield cluster.connect(wait_for_all_pools=True)
 
 
@@ -80,9 +83,10 @@ def measure(ring: Ring, node: int, fault: Fault, seconds: int) -> Result:
     wait_for_recovery()
     if fault.strict:
         seconds = max(seconds, STRICT_SECONDS)
+    nodes, kinds = ((node,), workload.PLAIN_KINDS) if fault.sole_level else (NODES, workload.KINDS)
     # An earlier session might still avoid the node because of the last fault.
-    with connected() as session, closing(Load(session)) as load:
-        wait_until("the driver uses all nodes", lambda: len(session.get_pool_state()) == len(NODES))
+    with connected(nodes, fault.sole_level or "QUORUM") as session, closing(Load(session, kinds)) as load:
+        wait_until("the driver uses its nodes", lambda: len(session.get_pool_state()) == len(nodes))
         wait_until("no node counts as sick", lambda: not any(ring.remembers_sickness(n) for n in NODES))
         wait_until("no request fails", lambda: load.result(time.monotonic(), time.monotonic() + CALM_SECONDS).failed == 0)
         start = time.monotonic() + fault.grace_seconds

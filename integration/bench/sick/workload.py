@@ -49,6 +49,7 @@ KINDS = (
         lambda r: [next(fresh_keys), next(fresh_keys)],
     ),
 )
+PLAIN_KINDS = tuple(kind for kind in KINDS if kind.name in ("read", "write", "reread"))
 
 
 def create_tables(session: Session) -> None:
