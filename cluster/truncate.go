@@ -73,13 +73,18 @@ func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 		return err
 	}
 	at := max(tr.events.Mark(), tr.events.Records().Millis(tableevents.TruncationBegun, t.ID)+1)
+	landing, cancel := context.WithTimeout(tr.life, timeout)
+	defer cancel()
 	step := func(s byte) error {
 		body := binary.BigEndian.AppendUint64(append([]byte{s}, t.ID[:]...), uint64(at))
-		return all(messaging.TruncateStep, body, func() error { return tr.truncationStep(body, view.epoch) })
+		return all(messaging.TruncateStep, body, func() error { return tr.truncationStep(landing, body, view.epoch) })
 	}
 	// A node that runs an earlier version does not know the steps before and after the truncation. It truncates without those steps.
 	begun := step(truncationBegins)
-	err := all(messaging.Truncate, t.ID[:], func() error { return tr.truncate(t.ID) })
+	err := errors.New("earlier writes got no answer in time")
+	if !errors.Is(begun, context.DeadlineExceeded) {
+		err = all(messaging.Truncate, t.ID[:], func() error { return tr.truncate(t.ID) })
+	}
 	last := truncationCompleted
 	if err != nil || begun != nil {
 		last = truncationFailed
@@ -112,15 +117,15 @@ func (tr *truncator) sendViewUpdates(to *ring.Node, view schema.UUID, record []b
 
 func (tr *truncator) serveTruncationStep(q *messaging.Request, reply func([]byte, error)) {
 	if reply != nil && len(q.Body) == stepSize {
-		tr.workers.Go(func() { reply(nil, tr.truncationStep(q.Body, q.Epoch)) })
+		tr.workers.Go(func() { reply(nil, tr.truncationStep(tr.life, q.Body, q.Epoch)) })
 	}
 }
 
-func (tr *truncator) truncationStep(body []byte, epoch uint64) error {
+func (tr *truncator) truncationStep(ctx context.Context, body []byte, epoch uint64) error {
 	table, at := schema.UUID(body[1:]), int64(binary.BigEndian.Uint64(body[stepSize-8:]))
 	moment := tableevents.Moment{Generation: uint32(tr.metadata().Generation), Epoch: epoch, Millis: at}
 	if body[0] == truncationBegins {
-		return errors.Join(tr.events.NoteMoment(tableevents.TruncationBegun, moment, table), tr.coord.BeginTruncation(tr.life, tr.withViews(table), at))
+		return errors.Join(tr.events.NoteMoment(tableevents.TruncationBegun, moment, table), tr.coord.BeginTruncation(ctx, tr.withViews(table), at))
 	}
 	tr.coord.EndTruncation(tr.withViews(table), at)
 	if body[0] == truncationCompleted {
