@@ -55,6 +55,8 @@ type outbound struct {
 	stats   OutboundStats
 	// silentSince is the time of the first request since the last data on this lane that the peer should have answered at once, or 0.
 	silentSince atomic.Int64
+	// echoed is true if an Echo was sent during that silence.
+	echoed bool
 	// replaced is the lane's previous connection while that stays open, and redialled is the time of the last attempt to replace one.
 	replaced  *link
 	redialled int64
@@ -107,7 +109,8 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error), sink 
 		}
 	}
 	if done != nil && o.verb.trait().pace == instant {
-		l.silentSince.CompareAndSwap(0, o.queued)
+		first := l.silentSince.CompareAndSwap(0, o.queued)
+		l.echoed = o.verb == Echo || l.echoed && !first
 	}
 	if p.m.overtake(l.conn, o) {
 		return nil
@@ -345,8 +348,11 @@ func (p *peer) expire(now int64) {
 func (p *peer) traffic() (heard int64, waiting bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// While a probe is unanswered, the peer's own requests prove nothing: the link may work in one direction only.
-	if p.lanes[Urgent].silentSince.Load() != 0 {
+	// While an echo is unanswered, the peer's own requests prove nothing: the link may work in one direction only. A late report
+	// of package health counts only after reportPatience, because it must not make a peer unavailable to reads that could still succeed.
+	const reportPatience = 5 * time.Second
+	l := &p.lanes[Urgent]
+	if since := l.silentSince.Load(); since != 0 && (l.echoed || p.m.clock()-since > int64(reportPatience)) {
 		return p.answered.Load(), p.calls.count > 0
 	}
 	return p.heard.Load(), p.calls.count > 0

@@ -9,8 +9,9 @@ import (
 type Progress struct {
 	// Answered and Expired count the calls for clients' data that got an answer, and that got none within a second or more.
 	Answered, Expired int
-	// Waiting is the age of the oldest unanswered call whose verb should be answered quickly.
-	Waiting time.Duration
+	// Waiting is the age of the oldest unanswered call whose verb should be answered quickly. DataWaiting counts only the calls for
+	// clients' data.
+	Waiting, DataWaiting time.Duration
 	// Distance is the shortest round trip of the last minutes, which shows how far away the peer is.
 	Distance time.Duration
 }
@@ -28,6 +29,9 @@ func (m *Messenger) Progress(peer netip.AddrPort) Progress {
 	for i := 0; p.calls.count > 0 && i < len(p.calls.slots); i++ {
 		if s := &p.calls.slots[i]; s.id != 0 && s.value.verb.trait().pace != unhurried {
 			out.Waiting = max(out.Waiting, time.Duration(now-s.value.begun))
+			if s.value.verb.trait().pace == awaited {
+				out.DataWaiting = max(out.DataWaiting, time.Duration(now-s.value.begun))
+			}
 		}
 	}
 	return out

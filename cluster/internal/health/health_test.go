@@ -63,7 +63,7 @@ func TestHealthyRingSendsNothing(t *testing.T) {
 func TestBusyLink(t *testing.T) {
 	r := newGroup(3)
 	r.Faults.PerByte = 50 * time.Microsecond // probes are late, and reports are punctual
-	r.progress = messaging.Progress{Answered: 100, Waiting: time.Second}
+	r.progress = messaging.Progress{Answered: 100, Waiting: time.Second, DataWaiting: time.Second}
 	if v := r.run(time.Minute); v.Fault != "" || len(v.Suspects) > 0 {
 		t.Errorf("on busy links: %+v", v)
 	}
@@ -134,7 +134,8 @@ func TestProbeBudget(t *testing.T) {
 // TestOverloadedMachine checks that a node whose own ticks are late blames neither its peers nor itself.
 func TestOverloadedMachine(t *testing.T) {
 	r := newGroup(3)
-	r.Faults.PerByte, r.progress.Waiting, r.first.Failed = 20*time.Microsecond, time.Second, true
+	r.Faults.PerByte, r.first.Failed = 20*time.Microsecond, true
+	r.progress = messaging.Progress{Waiting: time.Second, DataWaiting: time.Second}
 	for range 100 {
 		r.Run(slack)
 		if v := r.run(Interval); v.Fault != "" || len(v.Suspects) > 0 {

@@ -80,10 +80,10 @@ func (p *peer) limit() time.Duration { return slack + 2*p.Progress.Distance }
 func (p *peer) waits() bool { return p.Progress.Waiting > p.limit() }
 
 // probe returns the body of a probe, which the peer sends back. It is larger than a packet, and within a data center larger than a jumbo
-// frame. But a link that has shown no trouble gets an empty probe, because a packet that it cannot carry would hold up all later requests.
+// frame. But a connection whose requests pass gets an empty probe, because a packet that it cannot carry would hold up all later requests.
 func (p *peer) probe() []byte {
 	switch {
-	case !p.waits() && p.lateProbes == 0:
+	case p.Progress.DataWaiting <= p.limit() && p.lateProbes == 0:
 		return nil
 	case p.SameDC:
 		return padding()

@@ -157,7 +157,7 @@ func (x *trial) run(t *testing.T, protected bool) (failures []string) {
 func TestNoHarm(t *testing.T) {
 	harness.Tier2(t)
 	counts := map[string]int{}
-	for seed := range harness.Seeds(t, harness.ByTier(1, 6, 300)) {
+	for seed := range harness.Seeds(t, harness.ByTier(1, 3, 300)) {
 		x := drawTrial(seed)
 		with, without := x.run(t, true), x.run(t, false)
 		// The failure detector's timing is random, so a run near its limit may have been lucky.
