@@ -86,7 +86,7 @@ var allowedImports = map[string]string{
 		"storage/folder storage/format storage/manifest storage/request storage/reserve storage/row storage/sampler " +
 		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs cluster/internal/atrest storage/crypt " +
 		"cluster/feed storage/notice cluster/internal/health storage/stall storage/offline",
-	"cluster/internal/health": "cluster/messaging cql storage/stall",
+	"cluster/internal/health": "cluster/messaging cluster/metadata cql storage/stall",
 	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/internal/coordinator cluster/messaging cluster/metadata cluster/ring cql internal/redact " +
 		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
 	"cluster/feed/envelope": "cql/schema cql/types storage/request storage/row",
