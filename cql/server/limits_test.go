@@ -299,6 +299,7 @@ func TestHandshakeLimits(t *testing.T) {
 		s, addr = start(t, Options{Limits: Limits{MaxHandshakesPerAddress: 2}})
 		silent = []*client{dial(t, addr, cql.V4), dial(t, addr, cql.V4)}
 		harness.Await(t, "two handshakes begin", func() bool { return s.Stats().Handshakes == 2 })
+		<-time.After(time.Millisecond) // a handshake is counted before it has taken its place
 		c = dial(t, addr, cql.V4)
 		c.startup(wire.NoCompression, nil)
 		_ = c.net.SetReadDeadline(time.Now().Add(100 * time.Millisecond))

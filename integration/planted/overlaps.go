@@ -43,7 +43,7 @@ var overlaps = []overlap{
 	{"overlap: an import misses a view that is created meanwhile", "import/create-view", "afterwards w equals its table: it has", []edit{
 		{importer, "if !viewsReady() {", "if false {"},
 		{importer, "publish := func(", "began := st.Schema()\npublish := func("},
-		{importer, "tr.host.Bringing(st.Schema(),", "tr.host.Bringing(began,"},
+		{importer, "tr.host.Bringing(st.Schema())", "tr.host.Bringing(began)"},
 		{"cluster/viewbuilder.go", "for _, id := range vb.withViews(t.ID)[1:] {", "for _, v := range t.Views {\nid := v.ID"},
 	}},
 	{"overlap: a statement that meets a DROP gets an internal error", "drop-table/(truncate|write)", "(truncate|write) fails without a clear reason", []edit{

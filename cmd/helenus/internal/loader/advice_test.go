@@ -72,8 +72,30 @@ func TestAbandonedHintsReturn(t *testing.T) {
 	}
 }
 
-// TestRefilledRowsReturn gets a row back that a refill has removed. The refill's tombstone can hide the row in its own table, so the
-// snapshot is loaded into another table, from which the row is written again.
+// TestExpiredHintsReturn lets the only copies of writes at ANY outlive gc_grace_seconds.
+func TestExpiredHintsReturn(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		const rows = 30
+		r := startRig(t, 2, 1, "")
+		r.run("CREATE TABLE k.t (k int PRIMARY KEY) WITH gc_grace_seconds = 5")
+		r.must(r.Nodes[1].Kill())
+		<-time.After(20 * time.Second)
+		for k := range rows {
+			r.query(0, cql.Any, fmt.Sprintf("INSERT INTO k.t (k) VALUES (%d)", k))
+		}
+		<-time.After(20 * time.Second)
+		r.must(r.Revive(t.Context(), r.Nodes[1]))
+		harness.Await(t, "the node warns", func() bool { return strings.Contains(r.Logged(), "hints are set aside") })
+		before := strings.Count(r.rows("t"), "{")
+		r.load(r.disk(0), NodeOptions{}, complete)
+		if after := strings.Count(r.rows("t"), "{"); before == rows || after != rows {
+			t.Errorf("the table has %d rows before the load, and %d after it", before, after)
+		}
+	})
+}
+
+// TestRefilledRowsReturn gets a row back that a refill has removed. An operator who wants to choose among the rows has the
+// snapshot loaded into another table, from which the row is written again.
 func TestRefilledRowsReturn(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		r := startRig(t, 3, 3, "")
@@ -83,9 +105,12 @@ func TestRefilledRowsReturn(t *testing.T) {
 		for k := 100; k < 120; k++ {
 			r.run(fmt.Sprint("DELETE FROM k.t WHERE k = ", k))
 		}
+		<-time.After(3 * time.Second)
 		r.Tool(0, "flush")
+		r.Tool(1, "flush")
+		r.Tool(1, "compact k t")
 		r.Nodes[0].CutOff()
-		r.query(0, cql.One, "INSERT INTO k.t (k) VALUES (1)")
+		r.query(0, cql.One, "INSERT INTO k.t (k) VALUES (1) USING TIMESTAMP 5")
 		disk := r.disk(0)
 		r.must(r.Nodes[0].Kill())
 		for name := range r.files(disk, "data/k") {
@@ -97,8 +122,6 @@ func TestRefilledRowsReturn(t *testing.T) {
 		<-time.After(10 * time.Second)
 		r.must(r.Revive(t.Context(), r.Nodes[0]))
 		<-time.After(20 * time.Second)
-		r.Tool(0, "scrub k t")
-		<-time.After(10 * time.Second)
 		r.expect(map[string]string{"t": ""})
 
 		var readers []*sstable.Reader
