@@ -185,10 +185,12 @@ func TestSlowOnPurpose(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		w := openWard(t, 1, 1, 2, "")
 		x := w.Nodes[w.sick]
+		// The monitor sees a late request only if it waits at a tick. These are late for 100 ms each, so one is sent every 50 ms.
+		writes := slices.Repeat([]kind{{level: cql.One, text: "UPDATE k.hot SET v = 0x WHERE k = HOT"}}, 20)
 		for i, slow := range []func(time.Duration){x.SlowDisk, x.SlowLink, x.Slow} {
 			avoided := strings.Count(w.Logged(), "Requests avoid node")
 			slow([]time.Duration{time.Second, 300 * time.Millisecond}[min(i, 1)])
-			results := w.load(noticeTime+2*time.Second, []kind{{level: cql.One, text: "UPDATE k.hot SET v = 0x WHERE k = HOT"}})
+			results := w.load(noticeTime+2*time.Second, writes)
 			if err := results[len(results)-1].err; err != nil || strings.Count(w.Logged(), "Requests avoid node") == avoided {
 				t.Errorf("with fault %d, the node is not avoided, or answers: %v", i, err)
 			}
