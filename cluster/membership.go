@@ -48,8 +48,8 @@ type membership struct {
 	debts *handover.Keeper      // set before the engine counts as open
 	moves atomic.Pointer[moves] // nil without peers
 	// The flag "outside" is set while the node waits for nodetool join. The flag "decommissioned" is set when the node has left the
-	// cluster.
-	outside, decommissioned atomic.Bool
+	// cluster. The flag "streamedOut" is set before that if the new owners have received the node's rows.
+	outside, decommissioned, streamedOut atomic.Bool
 	// importing counts the running SSTable imports. No stream may begin during an import, because it would miss the imported rows.
 	importing atomic.Int32
 }

@@ -30,7 +30,7 @@ func (mb *membership) leaveWhenRemoved() {
 	}
 	// Only a decommission streams this node's rows to their new owners.
 	move := mb.metadata().MoveOf(mb.self.ID)
-	asked := move != nil && move.Kind == metadata.Leaving && move.Phase >= metadata.Switched
+	mb.streamedOut.Store(move != nil && move.Kind == metadata.Leaving && move.Phase >= metadata.Switched)
 	mb.retiring.Store(true)
 	close(mb.moves.Load().departed)
 	if err := mb.clients.StopClients(mb.life); err != nil {
@@ -51,11 +51,15 @@ func (mb *membership) leaveWhenRemoved() {
 	}
 	_ = backoff.Sleep(mb.life, time.Second) // other nodes may not know yet, and still send writes
 	mb.gossiper.Leave()
-	if !asked {
-		mb.opts.Log.Warn("This node was removed from its cluster, and may not have handed over its rows. " + metadata.SetAsideAdvice(mb.opts.Dir))
+	if !mb.streamedOut.Load() {
+		mb.opts.Log.Warn(mb.removedAdvice())
 	}
 	mb.opts.Log.Info("DECOMMISSIONED: This node has left the cluster and can be stopped")
 	mb.decommissioned.Store(true)
+}
+
+func (mb *membership) removedAdvice() string {
+	return "This node was removed from its cluster, and may not have handed over its rows. " + metadata.SetAsideAdvice(mb.opts.Dir)
 }
 
 // handedOver sends the logged batches and hints that this node stores for other nodes, and reports whether none are left.

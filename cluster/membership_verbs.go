@@ -131,6 +131,10 @@ func (mb *membership) Decommission(ctx context.Context, force bool) (warning str
 			return "", err
 		}
 	}
+	// A removal or a replacement also takes the node out of the ring, and cancels its decommission.
+	if !mb.streamedOut.Load() {
+		return "", admin.Failed("%s", mb.removedAdvice())
+	}
 	return warning, nil
 }
 

@@ -56,6 +56,6 @@ func (k *Keeper) finish(f *file) {
 		k.opts.Log.Error("Cannot set a hint file aside: the next start tries again", slog.Any("reason", err))
 		return
 	}
-	k.opts.Log.Warn("Old or unreadable hints are set aside, because they may be the only copy of writes at ANY. To apply them, stop this node "+
-		"and run helenus sstable load --nodes HOST with its data folder. That can bring deleted rows back", slog.String("file", aside))
+	k.opts.Log.Warn("Old or unreadable hints are set aside, because they may be the only copy of writes at ANY. To apply them, stop this node, "+
+		"copy its data folder, start the node, and run helenus sstable load --nodes HOST COPY. That can bring deleted rows back", slog.String("file", aside))
 }
