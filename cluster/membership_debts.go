@@ -83,12 +83,6 @@ func (c debtCluster) Sync(ctx context.Context, x *ring.Node) error {
 		return c.n.engine.Sync()
 	}
 	body, _ := json.Marshal(&repairNote{State: syncing, Participants: []netip.AddrPort{c.n.self.Internode}}) // it has nothing that could fail
-	done := make(chan error, 1)
-	c.n.net.Call(x.Internode, messaging.Message{Verb: messaging.RepairNote, To: x.ID, Body: body, Timeout: syncTimeout}, func(_ []byte, err error) { done <- err })
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	_, err := callPeer(ctx, c.n.net, x, messaging.Message{Verb: messaging.RepairNote, Body: body, Timeout: syncTimeout})
+	return err
 }

@@ -3,12 +3,15 @@ package cluster
 import (
 	"context"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/internal/handover"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -18,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // upgraded shows the metadata as an older version has left them, until the node has made its first report.
@@ -202,12 +206,21 @@ func TestExpiredHintsAreSetAside(t *testing.T) {
 	}
 }
 
-// TestForcedMoveHidesDoubtfulRows lets a node regain the ranges of its doubtful rows by a removal that copies nothing.
+// TestForcedMoveHidesDoubtfulRows lets a node regain the ranges of its doubtful rows by a removal that copies nothing. At first, its disk
+// does not take the list of gaps.
 func TestForcedMoveHidesDoubtfulRows(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
 		const keys = 100
-		s := newSkewed(t, nil, 2, 0, 0, 0)
+		var full atomic.Bool
+		s := newSkewed(t, func(o *Options) {
+			o.FS = &vfs.Faulty{FS: o.FS, Hook: func(op vfs.Op, name string) error {
+				if op == vfs.OpCreate && full.Load() && strings.Contains(name, refill.Name) {
+					return syscall.ENOSPC
+				}
+				return nil
+			}}
+		}, 2, 0, 0, 0)
 		n, dead := s.nodes[0], s.nodes[2]
 		s.put(0, keys, 1, n)
 		var want []int64
@@ -215,6 +228,7 @@ func TestForcedMoveHidesDoubtfulRows(t *testing.T) {
 			want = append(want, valueAt(t, n, s.table, keyOf(k), cql.All))
 		}
 		s.must(n.Refills.takeOver(), auditAsUpgraded(t.Context(), n))
+		full.Store(true)
 		s.kill(dead)
 		s.awaitDown(dead)
 		s.must(errorOf(n.Members.Assassinate(t.Context(), dead.self.Internode.String())))
@@ -225,6 +239,8 @@ func TestForcedMoveHidesDoubtfulRows(t *testing.T) {
 				}
 			}
 		}
+		full.Store(false)
+		time.Sleep(20 * time.Second)
 		for k, v := range want {
 			s.expect(k, k+1, v, s.nodes...)
 		}
@@ -257,6 +273,21 @@ func TestDamagedHolderDeliversNothing(t *testing.T) {
 		time.Sleep(time.Minute)
 		if m.expect(k, k+1, 0, owner); len(owner.metadata().Held(holder.self.ID, "k", metadata.Doubtful)) == 0 {
 			t.Errorf("no debt is doubtful: %v", owner.metadata().Debts)
+		}
+	})
+}
+
+// TestRemovalIsNoDecommission removes a node while it leaves. An operator would delete the folder after a decommission that succeeds.
+func TestRemovalIsNoDecommission(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := newSkewed(t, nil, 1, 0, 0, 0)
+		n, leaver, ended := s.nodes[0], s.nodes[2], make(chan error, 1)
+		go func() { ended <- errorOf(leaver.Members.Decommission(t.Context(), true)) }()
+		s.must(n.awaitMetadata(t.Context(), func(m *metadata.State) bool { return m.MoveOf(leaver.self.ID) != nil }))
+		s.must(errorOf(n.Members.removeDead(t.Context(), leaver.self.ID, true)))
+		if err := <-ended; err == nil || !strings.Contains(err.Error(), "do not delete it") {
+			t.Errorf("the decommission ends with the error %v", err)
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -192,4 +193,21 @@ func (p *peers) received() (all, open int64) {
 		}
 	}
 	return all, open
+}
+
+// callPeer sends a request to another node, and waits for the answer.
+func callPeer(ctx context.Context, net network, x *ring.Node, m messaging.Message) ([]byte, error) {
+	var answer []byte
+	ended := make(chan error, 1)
+	m.To = x.ID
+	net.Call(x.Internode, m, func(b []byte, err error) {
+		answer = bytes.Clone(b)
+		ended <- err
+	})
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case err := <-ended:
+		return answer, err
+	}
 }

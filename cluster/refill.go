@@ -86,6 +86,9 @@ func (rf *refillService) closeRegained(s *metadata.State) {
 	var gaps []refill.Gap
 	for keyspace := range s.Debts {
 		regained := rf.members.debts.Regained(s, keyspace)
+		if len(regained) == 0 {
+			continue
+		}
 		for _, t := range tablesOf(s.Schema, keyspace) {
 			if ranges := regained.Without(rf.gaps.Of(t)); len(ranges) > 0 {
 				gaps = append(gaps, refill.Gap{Table: t.ID, Ranges: ranges, Discards: true})
@@ -96,7 +99,8 @@ func (rf *refillService) closeRegained(s *metadata.State) {
 		return
 	}
 	if err := rf.gaps.Lose(gaps...); err != nil {
-		rf.opts.Log.Error("This node serves old rows of ranges that it has regained, so deleted rows may return", slog.Any("reason", err))
+		rf.opts.Log.Warn("Cannot record that this node must fetch the ranges which it has regained", slog.Any("reason", err))
+		rf.gaps.LoseInMemory(gaps...) // the next start finds the ranges in the metadata again
 	}
 }
 
@@ -174,6 +178,7 @@ func (rf *refillService) startRefills() {
 		rf.opts.Log.Warn("Cannot record the node's first start", slog.Any("reason", err))
 	}
 	rf.background.Go(rf.keepPaxosSmall)
+	rf.background.Go(rf.outlastOlderPeers)
 	// Fetch the other nodes' records of truncations, drops and repairs. A node that was down needs the repair times to replay its batch
 	// log, and a new node needs the truncations.
 	rf.background.Go(func() {

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -15,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/row"
@@ -57,16 +60,34 @@ func (rf *refillService) serveKeepsMarks(_ *messaging.Request, reply func([]byte
 	}
 }
 
-func (rf *refillService) keepsMarks(x *ring.Node) (keeps bool, err error) {
-	done := make(chan error, 1)
-	rf.net.Call(x.Internode, messaging.Message{Verb: messaging.KeepsMarks, To: x.ID, Timeout: rf.coord.Timeouts().Read}, func(b []byte, err error) {
-		keeps = string(b) == "true"
-		done <- err
-	})
-	if err := <-done; !messaging.IsUnserved(err) {
-		return keeps, err
+// keepsMarks asks whether another node records its purges, and whether its version is too old for that.
+func (rf *refillService) keepsMarks(ctx context.Context, x *ring.Node) (keeps, older bool, err error) {
+	answer, err := callPeer(ctx, rf.net, x, messaging.Message{Verb: messaging.KeepsMarks, Timeout: rf.coord.Timeouts().Read})
+	if err != nil && !messaging.IsUnserved(err) {
+		return false, false, err
 	}
-	return false, nil
+	return string(answer) == "true", len(answer) == 0, nil
+}
+
+// outlastOlderPeers raises the marks when the last node of an older version is upgraded or gone. Until then, such a node can purge the
+// tombstone of any row that this node has.
+func (rf *refillService) outlastOlderPeers() {
+	open := sliceutil.Filter(rf.nodes(), func(x *ring.Node) bool { return x.ID != rf.self.ID })
+	for pause := (backoff.Pause{First: time.Second, Most: time.Minute}); backoff.Sleep(rf.life, pause.Next()) == nil; {
+		open = slices.DeleteFunc(open, func(x *ring.Node) bool {
+			if x = rf.metadata().Node(x.ID); x == nil || !rf.alive(x) {
+				return x == nil
+			}
+			_, older, err := rf.keepsMarks(rf.life, x)
+			if older {
+				_ = rf.events.NoteOlderPeer() // the record holds in memory, and the next round writes it again
+			}
+			return err == nil && !older
+		})
+		if len(open) == 0 && rf.events.EndOlderPeers(sliceutil.Filter(rf.engine.Tables(), hasMark)) == nil {
+			return
+		}
+	}
 }
 
 // testify implements refill.Options.Testify. It asks all nodes that are up, because a former replica may have purged a tombstone before it
@@ -77,18 +98,23 @@ func (rf *refillService) testify(ctx context.Context, t *schema.Table, sources [
 		return refill.Testimony{}, storage.ErrUnknownTable
 	}
 	mark, incomplete := row.NoTimestamp, s.Held(rf.self.ID, t.Keyspace, metadata.Owed)
+	if rf.events.Records().HadOlderPeer() {
+		mark = math.MaxInt64
+	}
+	common := func(x *ring.Node) token.Ranges {
+		return p.Ranges(rf.opts.Partitioner, func(replicas []*ring.Node) bool { return ring.Has(replicas, x.ID) && ring.Has(replicas, rf.self.ID) })
+	}
 	for _, x := range rf.nodes() {
-		common := p.Ranges(rf.opts.Partitioner, func(replicas []*ring.Node) bool { return ring.Has(replicas, x.ID) && ring.Has(replicas, rf.self.ID) })
 		switch peer := (&peerEvents{core: rf.core}); {
 		case s.IsLost(x.ID):
-			incomplete = append(incomplete, common...)
+			incomplete = append(incomplete, common(x)...)
 		case ring.Has(sources, x.ID):
 			theirs, err := peer.ask(ctx, x)
-			keeps, failed := rf.keepsMarks(x)
+			keeps, _, failed := rf.keepsMarks(ctx, x)
 			if err = cmp.Or(err, failed); err != nil {
 				return refill.Testimony{}, fmt.Errorf("%v: %w", x.Internode, err)
 			}
-			if incomplete = append(incomplete, rf.events.IncompleteOn(theirs, t.ID, !keeps).Within(common)...); !keeps {
+			if incomplete = append(incomplete, rf.events.IncompleteOn(theirs, t.ID, !keeps).Within(common(x))...); !keeps {
 				mark = math.MaxInt64
 			}
 		case x.ID != rf.self.ID && rf.alive(x):

@@ -1,19 +1,26 @@
 package cluster
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"math"
 	"path"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/clock"
+	"github.com/helenusdb/helenus/cluster/internal/mover"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -81,11 +88,13 @@ var interludes = map[string]func(*lossStory){
 			s.must(err, vfs.ReplaceFile(disk, "data/"+clock.Name, vfs.Seal(b)))
 		}, s.nodes...)
 	},
-	"older witnesses": func(s *lossStory) {
-		s.forgetMarks()
-		for _, n := range s.witnesses() {
-			n.net.Handle(messaging.KeepsMarks, func(_ *messaging.Request, reply func([]byte, error)) { reply(nil, nil) })
-		}
+	"older witnesses": (*lossStory).ageWitnesses,
+	"rolling upgrade": func(s *lossStory) {
+		s.ageWitnesses()
+		s.restart(s.stop, nil, s.victim())
+		time.Sleep(2 * time.Minute)
+		s.restart(s.stop, nil, s.witnesses()...)
+		time.Sleep(time.Duration(s.random.IntN(2)) * 2 * time.Minute)
 	},
 	"backup of all": func(s *lossStory) {
 		b := s.backUpFiles()
@@ -109,7 +118,7 @@ type lossStory struct {
 // is lost, and the rest can be imported. In doubt, nothing is removed.
 func TestRefillKeepsPromise(t *testing.T) {
 	t.Parallel()
-	for seed := range harness.Seeds(t, harness.ByTier(2, 18, 100)) {
+	for seed := range harness.Seeds(t, harness.ByTier(2, 20, 100)) {
 		r := harness.Rand(seed)
 		oneOf := func(list ...string) string { return list[r.IntN(len(list))] }
 		s := lossStory{
@@ -249,6 +258,14 @@ func (s *lossStory) forgetMarks() {
 	}
 }
 
+// ageWitnesses makes the other replicas act as an older version until their next start.
+func (s *lossStory) ageWitnesses() {
+	s.forgetMarks()
+	for _, n := range s.witnesses() {
+		n.net.Handle(messaging.KeepsMarks, func(_ *messaging.Request, reply func([]byte, error)) { reply(nil, nil) })
+	}
+}
+
 func (s *lossStory) backUpFiles() monthBackup {
 	for _, n := range s.nodes {
 		s.copyFiles(n, "backup")
@@ -285,8 +302,8 @@ func (s *lossStory) harm(n *Node, selected func(*table.File) bool) *vfs.Mem {
 
 // damage takes the victim's tombstones, and waits for the end of the refill. The witness that has the key onTwo may be down meanwhile.
 func (s *lossStory) damage() {
-	if s.loss == "old copy" && (s.doubt != "" || s.interlude == "new witnesses" || s.interlude == "backup of all") {
-		s.loss = "missing file" // the copy has no rows that a doubt could save, and would not find the new nodes
+	if s.loss == "old copy" && (s.doubt != "" || slices.Contains([]string{"new witnesses", "backup of all", "rolling upgrade"}, s.interlude)) {
+		s.loss = "missing file" // the copy has no rows that a doubt could save, and knows nothing of new or older nodes
 	}
 	n, second := s.victim(), s.witnesses()[0]
 	var secondDisk *vfs.Mem
@@ -355,7 +372,7 @@ func (s *lossStory) judge() {
 	if s.want(false, deletedPartition, deletedRow, deletedCell, expiredCell, unpurged); s.loss == "old copy" {
 		return
 	}
-	if s.interlude != "older witnesses" && s.interlude != "upgrade" { // without exact marks, a new row may be set aside too
+	if s.interlude != "older witnesses" && !strings.HasSuffix(s.interlude, "upgrade") { // without exact marks, a new row may be set aside too
 		s.want(true, loneNew)
 	}
 	for _, x := range snapshots {
@@ -384,7 +401,7 @@ func TestLossBesideEmptyReplica(t *testing.T) {
 	})
 }
 
-// TestTimestampsCostNothing checks that no unit of timestamps makes a replica log more, and that a flush writes no other table.
+// TestTimestampsCostNothing checks that no unit of timestamps makes a node send or log more, and that a flush writes no other table.
 func TestTimestampsCostNothing(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
@@ -398,16 +415,58 @@ func TestTimestampsCostNothing(t *testing.T) {
 			}
 			return count
 		}
+		sent := func() (all messaging.Tally) {
+			for _, x := range m.nodes {
+				for _, p := range x.peers.Peers() {
+					for _, lane := range []messaging.Lane{messaging.Small, messaging.Large} {
+						all.Count, all.Bytes = all.Count+p.Outbound[lane].Sent.Count, all.Bytes+p.Outbound[lane].Sent.Bytes
+					}
+				}
+			}
+			return all
+		}
+		var first messaging.Tally
 		for name, unit := range stampUnits {
-			writes, files := n.engine.Writes(), sstables()
+			writes, files, before := n.engine.Writes(), sstables(), sent()
 			for k := range 100 {
 				m.must(m.nodes[0].Proxy.Write(t.Context(), m.cell(k, 7, unit(m.timestamp())), cql.WriteSimple, cql.One))
 			}
 			time.Sleep(10 * time.Second)
+			cost := messaging.Tally{Count: sent().Count - before.Count, Bytes: sent().Bytes - before.Bytes}
+			if first = cmp.Or(first, cost); cost != first || cost.Count != 200 {
+				t.Errorf("%s: 100 writes send %+v, and with the first unit %+v", name, cost, first)
+			}
 			writes = n.engine.Writes() - writes
 			if m.files(n); writes != 100 || sstables() != files+1 {
 				t.Errorf("%s: 100 writes make %d records and %d SSTables", name, writes, sstables()-files)
 			}
+		}
+	})
+}
+
+// purgingLearner calls a function each time that a move has asked a source for its records.
+type purgingLearner struct {
+	mover.Learner
+	purge func() error
+}
+
+func (l purgingLearner) Learn(ctx context.Context, from *ring.Node, keyspace string, ranges token.Ranges) error {
+	return errors.Join(l.Learner.Learn(ctx, from, keyspace, ranges), l.purge())
+}
+
+// TestPurgeDuringMove lets a node purge while it hands its rows over. Its mark must not leave the cluster with it.
+func TestPurgeDuringMove(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := newSkewed(t, nil, 1, 0, 0)
+		n, leaver := s.nodes[0], s.nodes[1]
+		var mark atomic.Int64
+		n.Members.data.Learner = func() mover.Learner {
+			return purgingLearner{&peerEvents{core: n.core}, func() error { return leaver.Refills.purging(s.table, mark.Add(1)) }}
+		}
+		s.must(errorOf(leaver.Members.Decommission(t.Context(), true)))
+		if got := n.events.Records().PurgeMark(s.table.ID); got != mark.Load() {
+			t.Errorf("the mark is %d, want %d", got, mark.Load())
 		}
 	})
 }

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -140,16 +139,5 @@ func (in *Inspector) ask(ctx context.Context, x *ring.Node, question string, pat
 	if in.rep.health.isSick(x.Internode) {
 		patience = min(patience, vitalsTime)
 	}
-	var answer []byte
-	ended := make(chan error, 1)
-	in.rep.net.Call(x.Internode, messaging.Message{Verb: messaging.Inspect, To: x.ID, Body: []byte(question), Timeout: patience}, func(b []byte, err error) {
-		answer = bytes.Clone(b)
-		ended <- err
-	})
-	select {
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case err := <-ended:
-		return answer, err
-	}
+	return callPeer(ctx, in.rep.net, x, messaging.Message{Verb: messaging.Inspect, Body: []byte(question), Timeout: patience})
 }

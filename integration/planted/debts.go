@@ -9,6 +9,7 @@ const (
 // debtBugs break the rule that a node removes only rows which their owners have received.
 var debtBugs = []bug{
 	{"owed: a cleanup removes owed rows", mover + "data.go", "metadata.Owed, metadata.Doubtful, metadata.Delivered", "metadata.Doubtful", handover, "TestLateDelivery"},
+	{"owed: a removal counts as a decommission", "cluster/membership_verbs.go", "if !mb.streamedOut.Load() {", "if false {", nodes, "TestRemovalIsNoDecommission"},
 	{"owed: tombstones are purged before the delivery", debts, "return len(s.Debts) > 0 &&", "return len(s.Debts) < 0 &&", handover, "TestLateDelivery"},
 	{"owed: an owner that is down counts as served", delivery, "len(d.down) == 0 && ", "", handover, "TestLateDelivery"},
 	{"owed: a move ignores the former replicas", mover + "data.go", "Parts: d.owedParts(s, m), ", "", handover, "TestReplacementCopiesOwedRows"},

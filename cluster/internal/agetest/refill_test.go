@@ -24,19 +24,22 @@ func (l *losing) dataFiles() (names []string) {
 	return names
 }
 
-// spoil runs some statements, and damages the SSTables into which the first node flushes them.
-func (l *losing) spoil(statements ...string) {
+// flush runs some statements, and returns the data files into which the first node flushes them.
+func (l *losing) flush(statements ...string) []string {
 	before := l.dataFiles()
 	for _, text := range statements {
 		l.query(text, cql.All)
 	}
-	for _, name := range l.dataFiles() {
-		if !slices.Contains(before, name) {
-			f, err := l.mounts[0].Open(name)
-			l.must(err)
-			_, err = f.WriteAt([]byte("damage"), 8)
-			l.must(errors.Join(err, f.Close()))
-		}
+	return slices.DeleteFunc(l.dataFiles(), func(name string) bool { return slices.Contains(before, name) })
+}
+
+// spoil damages data files of the first node.
+func (l *losing) spoil(names []string) {
+	for _, name := range names {
+		f, err := l.mounts[0].Open(name)
+		l.must(err)
+		_, err = f.WriteAt([]byte("damage"), 8)
+		l.must(errors.Join(err, f.Close()))
 	}
 }
 
@@ -60,8 +63,11 @@ func TestRefillOfEachKind(t *testing.T) {
 			l.query(fmt.Sprintf("INSERT INTO k.wide (k, c, s, v, m) VALUES (%d, %d, 1, 1, {1, 2})", i/2, i%2), cql.All)
 			l.query(fmt.Sprint("UPDATE k.t SET v = v + 1 WHERE k = ", i/2), cql.All)
 		}
-		l.spoil("DELETE FROM k.wide WHERE k = 0", "DELETE FROM k.wide WHERE k = 1 AND c > 0", "DELETE m[1] FROM k.wide WHERE k = 2 AND c = 0",
+		tombstones := l.flush("DELETE FROM k.wide WHERE k = 0", "DELETE FROM k.wide WHERE k = 1 AND c > 0", "DELETE m[1] FROM k.wide WHERE k = 2 AND c = 0",
 			"DELETE v FROM k.t WHERE k = 0")
+		<-time.After(time.Second)
+		l.flush("UPDATE k.t SET v = v + 1 WHERE k = 0") // the tombstone of a counter also hides this later increment
+		l.spoil(tombstones)
 		<-time.After(3 * time.Second)
 		for node := 1; node < 3; node++ {
 			l.Tool(node, "flush k")
@@ -90,7 +96,7 @@ func TestScrubSaysWhatItGivesUp(t *testing.T) {
 		l.Run(l.Login("any"), "ALTER KEYSPACE k WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1}")
 		<-time.After(time.Minute)
 		l.expectWords(0, "scrub --dry-run k", "would give up nothing")
-		l.spoil("INSERT INTO k.t (k, v) VALUES (1, 1)")
+		l.spoil(l.flush("INSERT INTO k.t (k, v) VALUES (1, 1)"))
 		l.expectWords(0, "scrub --dry-run k", "Would give up in k.t: 1 unreadable", "Would give up in k.t: the lost rows of the token range")
 		<-time.After(10 * time.Second)
 		l.expectWords(0, "scrub k", "Given up in k.t: the lost rows of the token range")

@@ -279,6 +279,21 @@ func TestWriteInFlightReturns(t *testing.T) {
 	})
 }
 
+// TestSecondLossAfterRemoval checks that the operator hears of a loss that comes too late to prevent a removal.
+func TestSecondLossAfterRemoval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, log := withSurplus(t), new(strings.Builder)
+		s.options.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		s.lose(0, refill.Gap{Discards: true})
+		f := s.fill()
+		time.Sleep(time.Second)
+		s.lose(1, refill.Gap{})
+		if s.expect(f, "", 2, 3); !strings.Contains(log.String(), "the snapshot may have the last copy") {
+			t.Errorf("the log is %q", log)
+		}
+	})
+}
+
 func TestHeldGapOfOnlyReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t, 1)

@@ -7,6 +7,7 @@
 package refill
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -122,6 +123,15 @@ func Open(fsys vfs.FS, dir string, by token.Partitioner) (*Gaps, error) {
 // Lose records that rows are missing in some ranges. Call it before the rows are removed, or before the node serves requests without them.
 func (g *Gaps) Lose(gaps ...Gap) error {
 	return g.change(func(r *record) { r.Gaps = append(r.Gaps, gaps...) })
+}
+
+// LoseInMemory is Lose for a disk that takes no writes. The gaps are saved with the next change.
+func (g *Gaps) LoseInMemory(gaps ...Gap) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	r := g.clone()
+	r.Gaps = append(r.Gaps, gaps...)
+	g.publish(&r)
 }
 
 // LoseAll records that any table may lack rows, including tables that the node does not know yet. If the cause is LostLog, lastRan must be
@@ -246,13 +256,15 @@ func (g *Gaps) load() *record {
 	return g.now.Load()
 }
 
+func (g *Gaps) clone() record {
+	old := cmp.Or(g.now.Load(), new(record))
+	return record{All: old.All, Since: old.Since, Discards: old.Discards, Gaps: slices.Clone(old.Gaps)}
+}
+
 func (g *Gaps) change(edit func(*record)) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	var r record
-	if old := g.now.Load(); old != nil {
-		r = record{All: old.All, Since: old.Since, Discards: old.Discards, Gaps: slices.Clone(old.Gaps)}
-	}
+	r := g.clone()
 	edit(&r)
 	r.Gaps = slices.DeleteFunc(r.Gaps, func(x Gap) bool { return len(x.Ranges) == 0 })
 	if err := g.store(&r); err != nil {

@@ -84,8 +84,13 @@ func (w *filling) replace(ctx context.Context, list []fetched, mark int64) error
 		return fmt.Errorf("%w: %w", errNotDiscarded, failed)
 	}
 	for _, x := range list {
-		if _, err := w.fetch(ctx, x.Range, x.sources); err != nil {
+		again, err := w.fetch(ctx, x.Range, x.sources)
+		if err != nil {
 			return err
+		}
+		if again.secondLoss {
+			w.Log.Warn("Another replica has lost rows while this node set old rows aside, so the snapshot may have the last copy of valid rows. "+
+				"nodetool checkup says how to import it", slog.String("table", w.table.Keyspace+"."+w.table.Name))
 		}
 		if err := w.filled(ctx, x.Range); err != nil {
 			return err

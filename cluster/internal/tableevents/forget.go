@@ -21,6 +21,7 @@ var aboutRows = []Kind{pinned, purgeMark, restored, Imported, ImportSorted, Impo
 // must not stop a DROP, and a record that stays does no harm.
 func (g *Log) Forget(table schema.UUID) {
 	g.elsewhere.Delete(table)
+	g.savedMarks.Delete(table)
 	_ = g.remove(table, aboutRows...)
 	if !g.Records()[Dropped].Has(table) { // a node without peers records no drops
 		_ = g.remove(table, Truncated, TruncationBegun, TruncationCompleted)

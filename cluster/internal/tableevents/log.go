@@ -52,6 +52,8 @@ type Log struct {
 	// This map holds the newest repair that other nodes have reported for each table. The key is the table's id, and the value is the
 	// repair's time.Time.
 	elsewhere sync.Map
+	// savedMarks holds, by table id, a purge mark that is known to be on disk. The one in Log.known may not be.
+	savedMarks sync.Map
 	// forgetDue is the value of the node's counter from which a drop makes the Log forget old drops again.
 	forgetDue atomic.Int64
 }

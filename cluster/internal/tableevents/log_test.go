@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/immutable"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -44,7 +45,7 @@ func start(t *testing.T, disk *vfs.Mem, now time.Time) *Log {
 	t.Helper()
 	keyspaces := system.Keyspaces()
 	local := keyspaces[slices.IndexFunc(keyspaces, func(k *schema.Keyspace) bool { return k.Name == "system" })].Tables.At("local")
-	e, err := storage.Open("data", storage.Options{FS: disk, Sync: storage.SyncBatch, SegmentSize: 1 << 20})
+	e, err := storage.Open("data", storage.Options{FS: disk, Sync: storage.SyncBatch, SegmentSize: 1 << 20, Essential: local.ID})
 	must(t, err)
 	t.Cleanup(func() { must(t, e.Close()) })
 	_, err = e.Replay(schema.SnapshotOf(local))
@@ -129,4 +130,22 @@ func TestPurged(t *testing.T) {
 	expect("a table that was made again", g.Purged(table, inside, true), never)
 	g.ByTime = true
 	expect("tombstones that go by time", g.Purged(table, outside, true), today.Add(-grace))
+}
+
+// TestMarkAfterFullDisk checks that a full disk stops no purge, and that the next purge saves the mark that has waited in memory.
+func TestMarkAfterFullDisk(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		disk := vfs.NewMem()
+		g := start(t, disk, today)
+		disk.SetCapacity(1)
+		for i := int64(0); g.Note(Imported, i, table.ID) == nil && g.Engine.Sync() == nil; {
+			i++
+		}
+		must(t, g.NotePurge(t.Context(), table.ID, 7))
+		disk.SetCapacity(0)
+		must(t, g.NotePurge(t.Context(), table.ID, 5))
+		if got := start(t, disk.CrashClone(harness.Rand(1)), today).Records().PurgeMark(table.ID); got != 7 {
+			t.Errorf("the mark is %d", got)
+		}
+	})
 }

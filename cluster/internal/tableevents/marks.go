@@ -1,6 +1,7 @@
 package tableevents
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -31,20 +32,21 @@ func (g *Log) NotePurge(ctx context.Context, table schema.UUID, timestamp int64)
 			return err
 		}
 	}
-	if timestamp <= known.PurgeMark(table) {
+	if saved, ok := g.savedMarks.Load(table); ok && timestamp <= saved.(int64) {
 		return nil
 	}
-	if err := g.raiseMark(table, timestamp); err != nil {
-		return err
+	timestamp = max(timestamp, known.PurgeMark(table))
+	if err = cmp.Or(g.storeMark(table, timestamp), g.Engine.Sync()); err == nil {
+		g.savedMarks.Store(table, timestamp)
+	} else if vfs.IsFull(err) {
+		return nil
 	}
-	if err := g.Engine.Sync(); !vfs.IsFull(err) {
-		return err
-	}
-	return nil
+	return err
 }
 
-func (g *Log) raiseMark(table schema.UUID, timestamp int64) error {
-	return g.noteValue(purgeMark, timeValue(timestamp), func(f Records, id schema.UUID) bool { return timestamp > f.PurgeMark(id) }, table)
+// storeMark writes a mark unless a higher one is known.
+func (g *Log) storeMark(table schema.UUID, timestamp int64) error {
+	return g.noteValue(purgeMark, timeValue(timestamp), func(f Records, id schema.UUID) bool { return timestamp >= f.PurgeMark(id) }, table)
 }
 
 // NoteRestored records that an operator may have replaced the files of a table. The record ends with the table's pin Everything.
@@ -77,11 +79,7 @@ var retired = []Kind{"import unkept", "repair opened", "backdated", "untraced", 
 // tables that was written until now.
 func (g *Log) TakeOver(tables []*schema.Table) (err error) {
 	for _, t := range tables {
-		highest, now := g.Engine.MaxTimestamp(t.ID), g.Clock.Latest().UnixMicro()
-		if highest >= row.Timeless { // the table's timestamps may be nanoseconds
-			now *= 1000
-		}
-		if err = errors.Join(err, g.raiseMark(t.ID, max(highest, now))); slices.ContainsFunc(g.pinsIn(g.Records(), t.ID), pinsEverything) {
+		if err = errors.Join(err, g.cover(t.ID)); slices.ContainsFunc(g.pinsIn(g.Records(), t.ID), pinsEverything) {
 			err = errors.Join(err, g.NoteRestored(t.ID))
 		}
 	}
@@ -91,4 +89,32 @@ func (g *Log) TakeOver(tables []*schema.Table) (err error) {
 		}
 	}
 	return err
+}
+
+// cover raises a table's mark above all that this node has of the table, and above the timestamps that clocks have given so far.
+func (g *Log) cover(table schema.UUID) error {
+	highest, now := g.Engine.MaxTimestamp(table), g.Clock.Latest().UnixMicro()
+	if highest >= row.Timeless { // the table's timestamps may be nanoseconds
+		now *= 1000
+	}
+	return g.storeMark(table, max(highest, now))
+}
+
+// NoteOlderPeer records that another node runs a version which keeps no purge marks.
+func (g *Log) NoteOlderPeer() error { return g.Note(olderPeer, 1, schema.UUID{}) }
+
+// HadOlderPeer is true between NoteOlderPeer and EndOlderPeers. The marks prove nothing in that time.
+func (f Records) HadOlderPeer() bool { return f[olderPeer].Has(schema.UUID{}) }
+
+// EndOlderPeers must be called when all nodes keep purge marks. It raises the marks above all that older versions may have purged.
+func (g *Log) EndOlderPeers(tables []*schema.Table) error {
+	if !g.Records().HadOlderPeer() {
+		return nil
+	}
+	for _, t := range tables {
+		if err := g.cover(t.ID); err != nil {
+			return err
+		}
+	}
+	return g.remove(schema.UUID{}, olderPeer)
 }

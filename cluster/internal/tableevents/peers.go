@@ -49,8 +49,8 @@ func (g *Log) Learn(theirs Records) (err error) {
 		}
 	}
 	for id := range theirs[purgeMark].Keys() {
-		if g.Exists(id) {
-			err = errors.Join(err, g.raiseMark(id, theirs.PurgeMark(id)))
+		if mark := theirs.PurgeMark(id); mark > g.Records().PurgeMark(id) && g.Exists(id) {
+			err = errors.Join(err, g.storeMark(id, mark))
 		}
 	}
 	for id := range theirs[repaired].Keys() {

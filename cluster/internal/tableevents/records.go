@@ -49,6 +49,8 @@ const (
 	BallotsFetched Kind = "ballots fetched"
 	// purgeMark holds a write timestamp in place of a time (see Records.PurgeMark).
 	purgeMark Kind = "purge mark"
+	// olderPeer says by its presence that another node may have purged tombstones without a mark. The record has the zero table id.
+	olderPeer Kind = "older peer"
 	// restored says by its presence that an operator may have replaced the table's files since its last repair.
 	restored Kind = "restored"
 	// repaired is the kind that holds a table's repairs, as the JSON of a []autorepair.Repaired.
