@@ -87,7 +87,7 @@ func (mb *membership) newMoverData(whole func(stream.Want) error) *mover.Data {
 	})
 	return &mover.Data{
 		Self: mb.self.ID, Partitioner: mb.opts.Partitioner, State: mb.metadata, Alive: mb.alive, Engine: mb.engine, Coordinator: mb.coord,
-		Placement: mb.placementOf, Audit: mb.debts.Audit, EndDoubt: mb.debts.EndDoubt, Snapshot: mb.snapshotDoubtful,
+		Placement: mb.placementOf, Audit: mb.debts.Audit, EndDoubt: mb.debts.EndDoubt, Snapshot: mb.snapshotForGood,
 		Acceptor: mb.replica, Learner: func() mover.Learner { return &peerEvents{core: mb.core} }, Gaps: mb.gaps, Streams: streams, Sessions: sessionsIn, Window: mb.opts.sweepWindow(),
 		Log:      mb.opts.Log,
 		Receipts: mover.Receipts{FS: mb.opts.FS, Dir: path.Join(mb.opts.Dir, receiptsDir)},

@@ -42,8 +42,8 @@ func (mb *membership) owes(keyspace string) bool {
 	return len(mb.metadata().Held(mb.self.ID, keyspace, metadata.Owed)) > 0
 }
 
-// snapshotDoubtful implements mover.Data.Snapshot.
-func (mb *membership) snapshotDoubtful(ctx context.Context, prefix string, tables []*schema.Table) (tag string, err error) {
+// snapshotForGood implements mover.Data.Snapshot.
+func (mb *membership) snapshotForGood(ctx context.Context, prefix string, tables []*schema.Table) (tag string, err error) {
 	tag = fmt.Sprintf("%s-%d", prefix, mb.engine.Snapshots().Stamp(time.Now()))
 	return tag, mb.engine.Snapshots().Take(ctx, tag, mb.snapshotOptions(0), ids(tables)...)
 }

@@ -291,3 +291,40 @@ func TestRemovalIsNoDecommission(t *testing.T) {
 		}
 	})
 }
+
+// TestCleanupOnRemovedNode runs a cleanup on a node that was removed without a copy, and still runs.
+func TestCleanupOnRemovedNode(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := newSkewed(t, nil, 1, 0, 0)
+		n, tables := s.nodes[0], []*schema.Table{s.table}
+		s.put(0, fewKeys, 1, n)
+		s.must(errorOf(s.nodes[1].Members.removeDead(t.Context(), n.self.ID, true)))
+		s.must(n.awaitMetadata(t.Context(), func(m *metadata.State) bool { return m.IsOut(n.self.ID) }))
+		s.must(n.Members.data.Clean(t.Context(), tables, 0))
+		if removed := n.Members.data.Foreign(s.table); len(removed) > 0 || n.engine.MaxTimestamp(s.table.ID) == row.NoTimestamp {
+			t.Errorf("the cleanup removes the ranges %v", removed)
+		}
+	})
+}
+
+// TestCleanupBesideDownOwner checks that a cleanup takes a snapshot only if it removes rows whose replicas are all down.
+func TestCleanupBesideDownOwner(t *testing.T) {
+	t.Parallel()
+	for copies, want := range map[int]int{1: 1, 2: 0} {
+		harness.Bubble(t, func(t *testing.T) {
+			s := newSkewed(t, nil, copies, 0, 0, 0)
+			n, down := s.nodes[0], s.nodes[2]
+			s.put(0, 100, 1, n)
+			time.Sleep(5 * time.Second)
+			s.kill(down)
+			s.awaitDown(down)
+			for range 2 {
+				s.must(errorOf(n.Tables.Cleanup(t.Context(), admin.CleanupArguments{}, []*schema.Table{s.table})))
+			}
+			if list, err := n.Tables.ListSnapshots(); err != nil || len(list) != want {
+				t.Errorf("with %d replicas, the snapshots are %v: %v", copies, list, err)
+			}
+		})
+	}
+}

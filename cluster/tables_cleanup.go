@@ -27,6 +27,8 @@ func (ops *tableOps) Cleanup(ctx context.Context, a admin.CleanupArguments, tabl
 	switch {
 	case len(ops.metadata().Moves) > 0:
 		return "", admin.Failed("Node is involved in cluster membership changes. Not safe to run cleanup.")
+	case ops.metadata().IsOut(ops.self.ID):
+		return "The cleanup has kept all rows, because this node is no longer a member of its cluster.", nil
 	case a.GiveUpOwed:
 		err = debts.Restage(ctx, keyspaces, metadata.Released, metadata.Owed, metadata.Doubtful)
 	case a.DeliverOwed:

@@ -145,6 +145,9 @@ func (m *Motion) nodesMove() bool { return m.moveOfKeyspace("") != nil }
 // IsLost reports whether an operator has declared a node dead.
 func (m *Motion) IsLost(node schema.UUID) bool { return m.lost(node) != nil }
 
+// IsOut reports whether a node has left the cluster, or was declared dead.
+func (s *State) IsOut(node schema.UUID) bool { return s.Node(node) == nil || s.IsLost(node) }
+
 func (m *Motion) lost(node schema.UUID) *Lost {
 	if i := slices.IndexFunc(m.Lost, func(l Lost) bool { return l.Node == node }); i >= 0 {
 		return &m.Lost[i]

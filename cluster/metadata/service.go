@@ -263,7 +263,7 @@ func (s *Service) CatchUp(ctx context.Context, peers []netip.AddrPort) error {
 		newest = max(newest, d.Epoch)
 	}
 	err := s.wait(ctx, newest)
-	if now := s.State(); now.Node(s.HostID()) == nil || now.IsLost(s.HostID()) {
+	if s.State().IsOut(s.HostID()) {
 		return ErrRemoved
 	}
 	return err

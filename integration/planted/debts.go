@@ -10,6 +10,8 @@ const (
 var debtBugs = []bug{
 	{"owed: a cleanup removes owed rows", mover + "data.go", "metadata.Owed, metadata.Doubtful, metadata.Delivered", "metadata.Doubtful", handover, "TestLateDelivery"},
 	{"owed: a removal counts as a decommission", "cluster/membership_verbs.go", "if !mb.streamedOut.Load() {", "if false {", nodes, "TestRemovalIsNoDecommission"},
+	{"owed: a removed node cleans up", mover + "data.go", " || s.IsOut(d.Self)", "", nodes, "TestCleanupOnRemovedNode"},
+	{"owed: rows of dead owners get no snapshot", mover + "data.go", "d.saveOwnerless(ctx, t)", "error(nil)", nodes, "TestCleanupBesideDownOwner"},
 	{"owed: tombstones are purged before the delivery", debts, "return len(s.Debts) > 0 &&", "return len(s.Debts) < 0 &&", handover, "TestLateDelivery"},
 	{"owed: an owner that is down counts as served", delivery, "len(d.down) == 0 && ", "", handover, "TestLateDelivery"},
 	{"owed: a move ignores the former replicas", mover + "data.go", "Parts: d.owedParts(s, m), ", "", handover, "TestReplacementCopiesOwedRows"},

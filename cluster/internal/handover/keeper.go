@@ -120,7 +120,7 @@ func (k *Keeper) Run(ctx context.Context) {
 func (k *Keeper) Settle(ctx context.Context) error { return k.settle(ctx, true) }
 
 func (k *Keeper) settle(ctx context.Context, afresh bool) error {
-	if s := k.state(); s.Node(k.o.Self.ID) == nil || s.IsLost(k.o.Self.ID) {
+	if k.state().IsOut(k.o.Self.ID) {
 		return nil
 	}
 	if err := k.Audit(ctx); err != nil {

@@ -57,7 +57,7 @@ type Data struct {
 	// Audit returns when the metadata have all debts of this node. Before that, "not owned" does not mean that the owner has a row.
 	Audit func(context.Context) error
 	// Snapshot takes a snapshot that never expires, and returns its name, which begins with the prefix. EndDoubt ends this node's
-	// doubtful debts in some ranges. Both are called only on a node with such debts.
+	// doubtful debts in some ranges. It is called only on a node with such debts.
 	Snapshot func(ctx context.Context, prefix string, tables []*schema.Table) (tag string, err error)
 	EndDoubt func(ctx context.Context, keyspace string, ranges token.Ranges) error
 	Streams  *stream.Service
@@ -71,6 +71,8 @@ type Data struct {
 
 	// cleaning is held during Clean, so that an operator's cleanup waits for the automatic one.
 	cleaning longlock.Mutex
+	// saved lists the tables whose cleanup has taken a snapshot and then failed, so that the next attempt takes no further one.
+	saved []schema.UUID
 }
 
 func (d *Data) usable(s *metadata.State, n *ring.Node) bool {
@@ -384,9 +386,13 @@ func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) erro
 		if err := d.Audit(ctx); err != nil {
 			return err
 		}
+		if err := d.saveOwnerless(ctx, t); err != nil {
+			return err
+		}
 		if err := d.keepOnly(ctx, t, func() []token.Range { return d.kept(t) }, jobs); err != nil {
 			return err
 		}
+		d.saved = slices.DeleteFunc(d.saved, func(id schema.UUID) bool { return id == t.ID })
 	}
 	return nil
 }
@@ -420,7 +426,8 @@ func (d *Data) kept(t *schema.Table) []token.Range {
 	for s != d.State() { // the debts and the placement must be those of one epoch
 		s, p = d.State(), d.Placement(t)
 	}
-	if p == nil {
+	// A removed node owns nothing and has no debts, but its folder may hold last copies.
+	if p == nil || s.IsOut(d.Self) {
 		return wholeRing
 	}
 	keep := p.Ranges(d.Partitioner, func(replicas []*ring.Node) bool {

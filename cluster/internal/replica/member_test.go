@@ -86,8 +86,9 @@ func (m *member) open() {
 			m.propose(&metadata.Command{Move: step}, func(metadata.Outcome) { done() })
 		},
 		Data: &mover.Data{
-			Audit: func(context.Context) error { return nil }, // these nodes record no debts
-			Self:  m.self.ID, Partitioner: token.Murmur3{}, State: m.machine.State, Alive: m.Alive, Engine: m.engine, Coordinator: m.coord,
+			Audit:    func(context.Context) error { return nil }, // these nodes record no debts
+			Snapshot: func(context.Context, string, []*schema.Table) (string, error) { return "", nil },
+			Self:     m.self.ID, Partitioner: token.Murmur3{}, State: m.machine.State, Alive: m.Alive, Engine: m.engine, Coordinator: m.coord,
 			Placement: func(t *schema.Table) *ring.Placement {
 				return map[string]*ring.Placement{"ks": m.placement()}[t.Keyspace]
 			},

@@ -70,9 +70,11 @@ func (l ledger) excuseDeletions(leaving *machine, members []*machine) {
 // excuseLoaded excuses the deletions of the rows in a folder that is loaded, if their tombstones can have been purged.
 func (l ledger) excuseLoaded(m *machine) {
 	for n := range m.contents().mentioned {
-		l[n].mayReturn = l[n].mayReturn || l[n].keyspace.grace == shortGrace
+		l[n].excuseLoad()
 	}
 }
+
+func (e *entry) excuseLoad() { e.mayReturn = e.mayReturn || e.keyspace.grace == shortGrace }
 
 // onlyOn returns the numbers that are in a part of one machine's disk, and not in that part of any other's.
 func onlyOn(m *machine, others []*machine, part func(diskContents) rowSet) (numbers []int) {

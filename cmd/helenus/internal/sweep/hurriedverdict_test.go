@@ -77,6 +77,9 @@ func (o *operator) judge() {
 	if slices.ContainsFunc(missing, func(n int) bool { return !o.ledger[n].mayLack }) {
 		o.note("%d rows are missing", len(missing))
 		o.loadOldFolders()
+		for _, m := range o.all(func(m *machine) bool { return !m.gone }) {
+			o.loadSnapshots(m)
+		}
 		served = o.readRows()
 		if !o.t.Failed() {
 			o.judgeDeletions(served, tally{})

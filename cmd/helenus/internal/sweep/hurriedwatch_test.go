@@ -65,11 +65,12 @@ func (o *operator) look() {
 	}
 }
 
-// readStatus takes the states of all machines from nodetool status. It returns false if the witness does not list itself.
+// readStatus takes the states of all machines from nodetool status. It returns false if the witness does not list itself, or says
+// that it has left. Such a node may still show the ring from before its removal.
 func (o *operator) readStatus(witness *machine) bool {
 	status, err := witness.nodetool("status")
 	lines := listedNode.FindAllStringSubmatch(status, -1)
-	if err != nil || !slices.ContainsFunc(lines, func(line []string) bool { return line[3] == witness.id }) {
+	if err != nil || witness.run.Node.Retiring() || !slices.ContainsFunc(lines, func(line []string) bool { return line[3] == witness.id }) {
 		return false
 	}
 	if strings.Contains(status, owedWords) && !strings.Contains(o.status, owedWords) {
