@@ -115,7 +115,11 @@ func (n *Node) OnSchemaEvent(f func(schema.Event)) {
 func (n *Node) catchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
-	err := n.meta.CatchUp(ctx, n.others())
+	asked := n.others()
+	if len(asked) > 0 && len(n.livePeers()) == 0 { // all members that this node knows may have been replaced, like the node itself
+		asked = n.meta.Addresses()
+	}
+	err := n.meta.CatchUp(ctx, asked)
 	if errors.Is(err, metadata.ErrRemoved) {
 		return fmt.Errorf("%w, and can join again only with a new, empty folder and another member among its seeds. %s", err, metadata.SetAsideAdvice(n.opts.Dir))
 	}

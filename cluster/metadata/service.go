@@ -205,6 +205,12 @@ func (s *Service) Knock(from netip.AddrPort, sameName bool) {
 // Namesakes returns the seeds and callers that belong to another cluster of the same name. It does not block.
 func (s *Service) Namesakes() []Namesake { return s.machine.Namesakes() }
 
+// Addresses returns the addresses of the other members, and of all further nodes of this cluster that have answered, such as seeds.
+func (s *Service) Addresses() (at []netip.AddrPort) {
+	s.on(func(m *Machine) { at = m.roll.addresses() })
+	return at
+}
+
 // Lost reports whether this node's folder was found to be an older copy, so that the node may lack rows.
 func (s *Service) Lost() (lost bool) {
 	s.on(func(m *Machine) { lost = m.Lost() })
