@@ -87,6 +87,30 @@ func TestLog(t *testing.T) {
 	}
 }
 
+// TestAppendAsSyncBegins appends a record that one sync still writes, although its writer already waits for the next sync.
+func TestAppendAsSyncBegins(t *testing.T) {
+	for _, mode := range []Mode{Batch, Group} {
+		l, _, _, err := tryOpen(newMem(t), Options{SegmentSize: 2048, Mode: mode, Window: time.Microsecond})
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.Start()
+		l.writing.Lock()
+		_, first, failed := l.Append([]byte("first"))
+		harness.Await(t, "the sync begins", func() bool {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			return l.point != first.point
+		})
+		_, second, err := l.Append([]byte("second"))
+		l.writing.Unlock()
+		harness.Await(t, "the second record is acknowledged", second.Done)
+		if err := errors.Join(failed, err, second.Wait(), l.Close()); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 // pause waits for a random time below most, or until the writers are done.
 func pause(r *rand.Rand, most time.Duration, writers *sync.WaitGroup) {
 	if r.IntN(2) == 0 {

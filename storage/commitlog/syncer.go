@@ -81,12 +81,13 @@ func (l *Log) gather(lastSync time.Duration) {
 	}
 }
 
-// awaitWork returns true when there are records to write or a sync was requested, and false when the log closes without
+// awaitWork returns true when there are records to sync or a sync was requested, and false when the log closes without
 // either.
 func (l *Log) awaitWork() bool {
 	for {
 		l.mu.Lock()
-		work := l.buffered > 0 || l.asked
+		// An empty buffer proves nothing: the last sync may have written a record whose writer waits for the next one.
+		work := l.seq > l.taken || l.asked
 		closing := l.closing
 		l.idle = !work && !closing
 		l.mu.Unlock()

@@ -57,7 +57,7 @@ type Data struct {
 	// Audit returns when the metadata have all debts of this node. Before that, "not owned" does not mean that the owner has a row.
 	Audit func(context.Context) error
 	// Snapshot takes a snapshot that never expires, and returns its name, which begins with the prefix. EndDoubt ends this node's
-	// doubtful debts in some ranges. It is called only on a node with such debts.
+	// doubtful debts in some ranges. EndDoubt is called only on a node with such debts.
 	Snapshot func(ctx context.Context, prefix string, tables []*schema.Table) (tag string, err error)
 	EndDoubt func(ctx context.Context, keyspace string, ranges token.Ranges) error
 	Streams  *stream.Service
