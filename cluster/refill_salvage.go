@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/refill"
@@ -23,6 +24,8 @@ import (
 type salvager struct {
 	*core
 	found chan struct{} // capacity 1
+	// scrubbed has the ids of the tables that an operator is scrubbing. A salvage would stop that scrub, which replaces the same files.
+	scrubbed sync.Map
 }
 
 // damaged implements storage.Options.Damaged.
@@ -70,6 +73,9 @@ func (s *salvager) run(ctx context.Context, e *storage.Engine) {
 // "system".
 func (s *salvager) salvage(ctx context.Context, e *storage.Engine) (err error) {
 	for _, t := range e.Damaged() {
+		if _, busy := s.scrubbed.Load(t.ID); busy {
+			continue
+		}
 		if !s.HasPeers() && t.Keyspace != "system" {
 			if lossless, failed := e.Compactions().Lossless(ctx, t.ID); !lossless {
 				err = errors.Join(err, failed)

@@ -62,6 +62,8 @@ func (ops *tableOps) beginScrub(ctx context.Context, a admin.ScrubArguments, tab
 }
 
 func (ops *tableOps) scrubTable(ctx context.Context, m *compaction.Manager, t *schema.Table, jobs int) ([]compaction.Damage, error) {
+	ops.refills.salvager.scrubbed.Store(t.ID, nil)
+	defer ops.refills.salvager.scrubbed.Delete(t.ID)
 	found, err := m.Scrub(ctx, t.ID, jobs)
 	for _, d := range found {
 		ops.opts.Log.Warn("A scrub has left out damaged partitions", slog.String("keyspace", t.Keyspace), slog.String("table", t.Name),

@@ -124,7 +124,7 @@ func TestClean(t *testing.T) {
 		strategy, err := ring.ParseStrategy(c.replication)
 		must(t, err)
 		d := dataOf('b', "")
-		state := new(metadata.State)
+		state := &metadata.State{Topology: ring.New(members)}
 		d.State, d.Audit = func() *metadata.State { return state }, func(context.Context) error { return nil }
 		d.Placement = func(*schema.Table) *ring.Placement { return ring.NewPlacement(ring.New(members), strategy, members[1]) }
 		d.Engine, err = storage.Open("data", storage.Options{FS: vfs.NewMem(), SegmentSize: 1 << 20})

@@ -227,6 +227,7 @@ var unmeasured = map[string]string{
 	"saver.Run":                            "it follows the size of the caches",
 	"gossip_compatibility.go leaveWhenRemoved renewHeartbeat logWaits node_peers.go node_engine.go node.go": "they read no table",
 	"transactions.go tick keepPaxosSmall":  "they read only the state of transactions and of Paxos",
+	"outlastOlderPeers":                    "it asks each peer for its version, and reads no rows",
 	"refill.go dropAllForeign imports.run": "they run after a loss, an import or a move, and are made of Scrub, Cleanup and repair",
 	"settleDebts":                          "it runs after a hand-over without a copy, and is made of repair and Cleanup",
 	"encryption.go":                        "a new key changes every file, so its work must follow the size of the node; each SSTable is rewritten as by Upgrade",
