@@ -286,7 +286,7 @@ func TestRemovalIsNoDecommission(t *testing.T) {
 		go func() { ended <- errorOf(leaver.Members.Decommission(t.Context(), true)) }()
 		s.must(n.awaitMetadata(t.Context(), func(m *metadata.State) bool { return m.MoveOf(leaver.self.ID) != nil }))
 		s.must(errorOf(n.Members.removeDead(t.Context(), leaver.self.ID, true)))
-		if err := <-ended; err == nil || !strings.Contains(err.Error(), "do not delete it") {
+		if err := <-ended; err == nil || !strings.Contains(err.Error(), "do not delete it") || leaver.Reporter.View().StreamedOut {
 			t.Errorf("the decommission ends with the error %v", err)
 		}
 	})

@@ -7,8 +7,10 @@ import (
 // View is a snapshot of what a node knows about its cluster.
 type View struct {
 	// Mode is the node's own state, as nodetool netstats shows it.
-	Mode     string
-	Topology *ring.Topology
+	Mode string
+	// StreamedOut is set once a decommission has brought the node's rows to their new owners.
+	StreamedOut bool
+	Topology    *ring.Topology
 	// Members has an entry for each node of Topology.
 	Members map[*ring.Node]Member
 }
@@ -26,7 +28,7 @@ type Member struct {
 // View returns what this node currently believes about its cluster. It asks no other node.
 func (rep *reporter) View() View {
 	s := rep.state.Load()
-	v := View{Mode: rep.members.mode(), Topology: s.topology, Members: map[*ring.Node]Member{}}
+	v := View{Mode: rep.members.mode(), StreamedOut: rep.members.streamedOut.Load(), Topology: s.topology, Members: map[*ring.Node]Member{}}
 	for _, x := range s.topology.Nodes() {
 		v.Members[x] = Member{s.meta.Shown(x), x.ID == rep.self.ID, rep.alive(x), stateOf(s.meta, x.ID), rep.gossiper.loadOf(x)}
 	}

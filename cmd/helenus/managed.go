@@ -34,7 +34,8 @@ func serveManaged(ctx context.Context, cfg *config.Config, f *startFlags, log *s
 			"Its task replacenode brings a removed node back")}
 	}
 	api, err := management.New(management.Options{
-		StartMark: filepath.Join(os.TempDir(), "helenus-start-order"), LeaveMark: filepath.Join(cfg.DataDir, "decommission.requested"), Log: log,
+		StartMark: filepath.Join(os.TempDir(), "helenus-start-order"), LeaveMark: filepath.Join(cfg.DataDir, "decommission.requested"),
+		HandOverMark: filepath.Join(cfg.DataDir, "decommission.done"), Log: log,
 	})
 	if err != nil {
 		return err

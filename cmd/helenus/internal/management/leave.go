@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -18,12 +19,16 @@ import (
 // the node is missing from that list. The operator treats a failed request as an empty list, and no node can guarantee that such requests
 // succeed. Two rules keep the data safe.
 //
-// First, the decommission call succeeds only when the node has left the ring. Until then the call fails, and the operator repeats it.
+// First, the decommission call succeeds only when the node has handed over its rows and left the ring. Until then the call fails, and the
+// operator repeats it. A removal or a replacement also takes the node out of the ring, but leaves its rows on the volume.
 //
 // Second, the pod stays ready while the node leaves and afterwards, because the operator sends the decommission call only to ready pods.
 
 // leaveWait is how long a decommission call waits for the node to leave. It is shorter than the operator's timeout of one minute.
 const leaveWait = 50 * time.Second
+
+// handOverLook is how often a decommission checks whether the new owners have the node's rows.
+const handOverLook = 50 * time.Millisecond
 
 // departure says how far the node has come in leaving the ring on the operator's order.
 type departure int
@@ -56,9 +61,55 @@ func (s *Server) Removed() (asked bool) {
 	return s.gone
 }
 
+// createMark durably creates an empty file.
+func createMark(name string) error {
+	return cmp.Or(os.WriteFile(name, nil, 0o600), vfs.OS{}.SyncDir(filepath.ToSlash(filepath.Dir(name))))
+}
+
+// handedOver reports whether the new owners have the node's rows. It records that fact on the volume, because a node that has left cannot
+// start again to confirm it.
+func (s *Server) handedOver() bool {
+	if _, err := os.Stat(s.opts.HandOverMark); err == nil {
+		return true
+	}
+	if n, _ := s.running(); n == nil || !n.View().StreamedOut {
+		return false
+	}
+	_ = createMark(s.opts.HandOverMark) // without the file, a restarted pod keeps its volume and says why
+	return true
+}
+
+// leave decommissions the node, unless it is out of the ring already.
+func (s *Server) leave(force bool) error {
+	n, err := s.running()
+	if err == nil {
+		err = s.markLeaving()
+	}
+	if s.departure() == left {
+		if s.handedOver() {
+			return nil
+		}
+		return fmt.Errorf("this node is out of the ring, but may not have handed over its rows. %s. Then create the file %s, "+
+			"and the operator will delete the volume",
+			metadata.LoadAdvice(filepath.Dir(s.opts.HandOverMark)), s.opts.HandOverMark)
+	}
+	if err != nil {
+		return err
+	}
+	ended := make(chan error, 1)
+	go func() {
+		ended <- n.Call(context.Background(), admin.DecommissionVerb.Spec, admin.DecommissionArguments{Force: force})
+	}()
+	// Once the rows are handed over, the other nodes finish the decommission even if this pod is killed.
+	for !s.handedOver() && len(ended) == 0 {
+		time.Sleep(handOverLook)
+	}
+	return <-ended
+}
+
 // markLeaving durably records the order to leave.
 func (s *Server) markLeaving() error {
-	if err := cmp.Or(os.WriteFile(s.opts.LeaveMark, nil, 0o600), vfs.OS{}.SyncDir(filepath.ToSlash(filepath.Dir(s.opts.LeaveMark)))); err != nil {
+	if err := createMark(s.opts.LeaveMark); err != nil {
 		return err
 	}
 	s.mu.Lock()
@@ -72,19 +123,7 @@ func (s *Server) decommission(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	j, err := s.jobs.begin("decommission", func() error {
-		n, err := s.running()
-		if err == nil {
-			err = s.markLeaving()
-		}
-		if s.departure() == left {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		return n.Call(context.Background(), admin.DecommissionVerb.Spec, admin.DecommissionArguments{Force: force})
-	})
+	j, err := s.jobs.begin("decommission", func() error { return s.leave(force) })
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,9 @@ type Options struct {
 	StartMark string
 	// LeaveMark is the path of a file on the node's volume. The file exists once the operator has asked the node to leave the ring.
 	LeaveMark string
-	Log       *slog.Logger
+	// HandOverMark is the path of a file in the node's data folder. The file exists once the new owners have the node's rows.
+	HandOverMark string
+	Log          *slog.Logger
 }
 
 // Server answers the operator's requests. It does so even before the node has started, and after the node has left the ring.

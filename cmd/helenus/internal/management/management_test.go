@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -28,6 +29,8 @@ type node struct {
 	mode  string
 	down  int // the number of members that are down, from the last on
 	calls int
+
+	streamedOut atomic.Bool
 }
 
 func (n *node) set(mode string, down int) {
@@ -39,7 +42,7 @@ func (n *node) set(mode string, down int) {
 func (n *node) View() cluster.View {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	v := cluster.View{Mode: n.mode, Members: map[*ring.Node]cluster.Member{}}
+	v := cluster.View{Mode: n.mode, StreamedOut: n.streamedOut.Load(), Members: map[*ring.Node]cluster.Member{}}
 	var all []*ring.Node
 	for i := range byte(3) {
 		at := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1 + i}), 7000)
@@ -80,7 +83,10 @@ type pod struct {
 func startPod(t *testing.T, dir string) *pod {
 	p := &pod{t: t}
 	var err error
-	if p.Server, err = New(Options{StartMark: filepath.Join(dir, "start"), LeaveMark: filepath.Join(dir, "leave"), Log: slog.New(slog.NewTextHandler(&p.log, nil))}); err != nil {
+	if p.Server, err = New(Options{
+		StartMark: filepath.Join(dir, "start"), LeaveMark: filepath.Join(dir, "leave"), HandOverMark: filepath.Join(dir, "done"),
+		Log: slog.New(slog.NewTextHandler(&p.log, nil)),
+	}); err != nil {
 		t.Fatal(err)
 	}
 	return p
@@ -135,6 +141,12 @@ func TestLeave(t *testing.T) {
 		if n.View(); n.calls != 2 {
 			t.Errorf("%d calls of the verb, want one that failed and one that goes on", n.calls)
 		}
+		n.streamedOut.Store(true)
+		p.expect(500, leave)
+		killed := startPod(t, dir)
+		killed.Removed()
+		killed.expect(200, leave)
+
 		n.set("DECOMMISSIONED", 0)
 		n.verbs <- nil
 		synctest.Wait()
@@ -150,6 +162,26 @@ func TestLeave(t *testing.T) {
 			t.Error(state)
 		}
 	})
+}
+
+// TestRemovalKeepsVolume lets a removal overtake the decommission. The operator would delete the volume after a call that succeeds.
+func TestRemovalKeepsVolume(t *testing.T) {
+	const leave = "POST v1/ops/node/decommission?force=true"
+	dir := t.TempDir()
+	p := startPod(t, dir)
+	p.Watch(&node{mode: "DECOMMISSIONED"})
+	p.expect(500, leave)
+
+	p = startPod(t, dir)
+	p.Removed()
+	if advice := p.expect(500, leave); !strings.Contains(advice, "sstable load") || !strings.Contains(advice, p.opts.HandOverMark) {
+		t.Error(advice)
+	}
+	p.expect(200, "GET v0/probes/readiness")
+	if err := createMark(p.opts.HandOverMark); err != nil {
+		t.Fatal(err)
+	}
+	p.expect(200, leave)
 }
 
 func TestJobs(t *testing.T) {
