@@ -129,7 +129,7 @@ func (cs *clockService) saveClock() {
 	}
 }
 
-// countOn implements replica.Options.CountOn.
+// countOn implements replica.Cluster.CountOn.
 func (n *core) countOn(ctx context.Context, x *ring.Node) (int64, error) {
 	if x.ID == n.self.ID {
 		return n.clock.Count(), nil

@@ -12,7 +12,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
@@ -130,12 +129,6 @@ func (n *core) orUnknown(t *schema.Table, err error) error {
 		return cql.Invalidf("keyspace %s does not exist", t.Keyspace)
 	}
 	return cql.Invalidf("table %s does not exist", t.Name)
-}
-
-// purged implements replica.Options.Purged.
-func (n *core) purged(t *schema.Table, at token.Token) int64 {
-	p := n.placementOf(t)
-	return n.events.Purged(t, at, p == nil || len(p.Writers(at)) > 1)
 }
 
 // snapshotOptions returns the options for a snapshot taken now.

@@ -72,7 +72,7 @@ func newNode(o Options, random *rand.Rand) *Node {
 	n.Hints = &hintService{core: c, reported: o.Handoff}
 	n.Clients = &clientService{core: c, gossiper: n.Gossiper}
 	n.Members = &membership{core: c, gossiper: n.Gossiper, hints: n.Hints, clients: n.Clients, views: n.Views}
-	n.transactions = &transactionHost{core: c, schemas: n.Schemas, hints: n.Hints, members: n.Members}
+	n.transactions = &transactionHost{core: c, schemas: n.Schemas, hints: n.Hints}
 	n.Feeds = &feedHost{core: c, schemas: n.Schemas, members: n.Members}
 	n.Refills = newRefillService(c, n.Members)
 	n.Repairs = &repairService{core: c, proxy: n.Proxy}

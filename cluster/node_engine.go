@@ -3,25 +3,20 @@ package cluster
 import (
 	"errors"
 	"log/slog"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/feed"
-	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/replica"
-	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/notice"
-	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
-	"github.com/helenusdb/helenus/storage/sampler"
 )
 
 // clocksDiffer is how far a coordinator's clock may be ahead of a replica's clock. A replica leaves old tombstones out of its answers. As
@@ -121,44 +116,6 @@ func (n *Node) engineHooks(engine *storage.Engine) storage.Hooks {
 	hooks.Purging = n.Refills.purging
 	hooks.Pin, hooks.Delayed = n.Repairs.pin, n.Repairs.delayed
 	return hooks
-}
-
-// connect creates the node's replica on top of the given engine, and creates the node's coordinator.
-func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
-	token := n.opts.Partitioner.Token
-	options := replica.Options{
-		Engine: engine, Host: n.self.ID, Micros: n.clock.Timestamp, Count: n.clock.Count, Now: n.clock.Trusted, Token: token,
-		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) }, Placement: n.placementOf, DC: n.self.DC,
-		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.Truncator.sendViewUpdates, FailWrites: n.opts.FailWrites,
-		TruncatedOn: n.Truncator.emptiedOn, CountOn: n.countOn, PeerRoundsOutlastTruncate: n.clock.PeerLacksClockReports, Remade: n.Truncator.remade, Alive: n.alive,
-		Transactions: n.transactions.voterOptions(), HasTransactions: n.hasTransactions, Stuck: stuck.New(time.Now, n.opts.Log),
-		Owes: n.Members.owes,
-	}
-	if n.opts.Peers == nil {
-		options.Send = nil // a node without peers keeps all view rows, even if an imported keyspace has no replica yet
-	}
-	options.SyncVotes = n.peers != nil && !n.opts.Peers.UnsyncedVotes && engine.HasFiles()
-	local := replica.New(options)
-	var hints coordinator.Hints
-	var batchlog coordinator.BatchlogStrategy
-	maxMessage := 0
-	if n.peers != nil {
-		batchlog, maxMessage = coordinator.BatchlogStrategy(n.opts.Peers.Batchlog), n.opts.Peers.Limits.MaxMessage
-		if hints, err = n.Hints.openHints(); err != nil {
-			return nil, err
-		}
-	}
-	n.coord = coordinator.New(coordinator.Options{
-		Hints: hints, Batchlog: batchlog, MaxMessage: maxMessage, Health: n.Health, Slowed: func() bool { return n.engine.Behind() && n.HasPeers() }, VotesSync: options.SyncVotes,
-		Self: n.self, Replica: local, Net: n.net, Clock: timers{}, Count: n.clock.Count, Trusted: n.clock.Trusted,
-		Token: token, Micros: n.clock.Timestamp, Random: rand.Int64N, NewID: n.uuids.Next,
-		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },
-		Timeouts:  n.opts.Timeouts,
-		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
-		Held:      func(t *schema.Table) request.Held { return storage.HeldBy(engine, t.ID) }, PeerLacksPaxosRead: n.clock.PeerLacksClockReports,
-		Placement: n.placementOf, TruncatedAt: n.events.EmptiedAt, Purged: n.events.PurgedAnywhere, Lacks: n.gaps.Touches, Fence: n.Members.fence,
-	})
-	return local, nil
 }
 
 // install hands the engine to the node's parts, and applies the changes of the metadata that have come since the start.

@@ -87,7 +87,7 @@ func (n *Node) serve() {
 	late := lateNetwork{p}
 	late.Handle(messaging.TruncateStep, n.Truncator.serveTruncationStep)
 	n.replica.Serve(replica.Peers{
-		Net: late, Await: n.awaitEpoch, Spawn: spawn, Fence: n.Members.fence, Paced: n.pace,
+		Net: late, Await: n.awaitEpoch, Spawn: spawn, Paced: n.pace,
 		Context: func(d time.Time) (context.Context, context.CancelFunc) { return withDeadline(n.life, d) },
 	})
 	n.coord.Serve(late, spawn)

@@ -12,11 +12,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/transaction"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
-	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -26,25 +24,7 @@ type transactionHost struct {
 	*core
 	schemas *schemaService
 	hints   *hintService
-	members *membership
 	ticking sync.Once
-}
-
-// voterOptions returns those options for the transaction voter that package replica cannot fill in itself.
-func (h *transactionHost) voterOptions() transaction.Options {
-	return transaction.Options{
-		Clock: timers{}, Epoch: func() uint64 { return h.state.Load().epoch }, Fence: h.members.fence, Keep: time.Minute, Land: h.land,
-		Spawn: func(f func()) {
-			// A timer can fire after the node has stopped and its engine is closed.
-			if h.life.Err() == nil {
-				h.workers.Go(f)
-			}
-		},
-		Nodes: func() []*ring.Node {
-			s := h.metadata()
-			return sliceutil.Filter(s.Topology.Nodes(), func(x *ring.Node) bool { return !s.IsLost(x.ID) })
-		},
-	}
 }
 
 // assemble creates the node's transaction.Runner and transaction.Modes. Call it once the node has a replica and a coordinator.

@@ -97,24 +97,6 @@ func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 	return nil
 }
 
-// sendViewUpdates implements replica.Options.Send. During a TRUNCATE it sends nothing, and the updates stay in the batch log. When the
-// batch log is replayed later, the node can tell whether the updates are older than the truncation.
-func (tr *truncator) sendViewUpdates(to *ring.Node, view schema.UUID, record []byte, done func(error)) {
-	flying := tr.coord.Depart()
-	end := func(_ []byte, err error) {
-		if flying.Add(-1); err != nil {
-			go done(err) // it may store a batch, and the goroutine that reports timeouts must not wait for the disk
-			return
-		}
-		done(nil)
-	}
-	if tr.coord.Truncating(view) {
-		end(nil, messaging.ErrUnreachable)
-		return
-	}
-	tr.net.Call(to.Internode, messaging.Message{Verb: messaging.Write, To: to.ID, Body: record, Timeout: tr.coord.Timeouts().Write}, end)
-}
-
 func (tr *truncator) serveTruncationStep(q *messaging.Request, reply func([]byte, error)) {
 	if reply != nil && len(q.Body) == stepSize {
 		tr.workers.Go(func() { reply(nil, tr.truncationStep(tr.life, q.Body, q.Epoch)) })

@@ -1,14 +1,12 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/invariant"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -135,16 +133,4 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) 
 	}
 	tr.noteDrops(unrecorded)
 	return err
-}
-
-// emptiedOn implements replica.Options.TruncatedOn.
-func (tr *truncator) emptiedOn(ctx context.Context, x *ring.Node) (func(schema.UUID) int64, error) {
-	theirs, err := tr.events.Fetch(ctx, tr.coord, x)
-	return theirs.EmptiedAt, err
-}
-
-// remade implements replica.Options.Remade.
-func (tr *truncator) remade(table schema.UUID, epoch uint64) bool {
-	s := tr.metadata()
-	return s.Reused[table] != 0 && epoch < s.Epoch
 }

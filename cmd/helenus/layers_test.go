@@ -98,7 +98,7 @@ var allowedImports = map[string]string{
 	"cluster/checkup":            "cluster/admin cluster/internal/stuck cluster/ring cql cql/guardrail",
 	"cluster/internal/sampling":  "cluster/admin cql/schema storage/request storage/sampler internal/redact",
 	"cluster/internal/tracing":   "cluster/internal/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
-	"cluster/internal/tableevents": "cluster/internal/autorepair cluster/internal/clock cluster/internal/coordinator cluster/internal/replica cluster/ring " +
+	"cluster/internal/tableevents": "cluster/internal/autorepair cluster/internal/clock cluster/internal/coordinator cluster/ring " +
 		"cql/schema cql/token storage storage/answer storage/request storage/row storage/vfs",
 	"cluster/internal/autorepair": "cluster/ring cql/schema cql/token",
 	"cluster/internal/handover": "cluster/admin cluster/internal/autorepair cluster/internal/coordinator cluster/metadata cluster/ring cql/schema " +
@@ -107,7 +107,7 @@ var allowedImports = map[string]string{
 		"cql/schema cql/token storage storage/request storage/vfs",
 	"cluster/internal/replica": "cluster/hint cluster/internal/coordinator cluster/internal/paxos cluster/internal/refill cluster/internal/stuck " +
 		"cluster/internal/transaction cluster/messaging cluster/ring cql cql/schema cql/token storage storage/answer storage/cdc " +
-		"storage/reading storage/request storage/row storage/sstable",
+		"cluster/internal/clock cluster/internal/tableevents storage/reading storage/request storage/row storage/sampler storage/sstable",
 	"cluster/internal/transaction": "cluster/internal/coordinator cluster/internal/paxos cluster/internal/refill cluster/internal/stuck cluster/messaging " +
 		"cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
 	"cluster/internal/refill": "cluster/internal/coordinator cluster/ring cql/schema cql/token storage storage/compaction storage/request storage/row storage/vfs",

@@ -15,7 +15,7 @@ var debtBugs = []bug{
 	{"owed: tombstones are purged before the delivery", debts, "return len(s.Debts) > 0 &&", "return len(s.Debts) < 0 &&", handover, "TestLateDelivery"},
 	{"owed: an owner that is down counts as served", delivery, "len(d.down) == 0 && ", "", handover, "TestLateDelivery"},
 	{"owed: a move ignores the former replicas", mover + "data.go", "Parts: d.owedParts(s, m), ", "", handover, "TestReplacementCopiesOwedRows"},
-	{"owed: views keep the rows that were deleted meanwhile", "cluster/node_engine.go", "Owes: n.Members.owes,", "", handover, "TestDeliveryCorrectsViews"},
+	{"owed: views keep the rows that were deleted meanwhile", "cluster/internal/replica/views.go", "r.cluster.Owes(view.Keyspace)", "false", handover, "TestDeliveryCorrectsViews"},
 	{"owed: the owners do not sync", delivery, "k.o.Cluster.Sync(ctx, n)", "ctx.Err()", nodes, "TestDeliverySurvivesPowerCut"},
 	{"owed: old rows without a record are delivered", delivery, "Preview: d.stage == metadata.Doubtful, ", "", nodes, "TestUnrecordedHandOver"},
 }

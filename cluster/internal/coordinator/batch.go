@@ -27,7 +27,7 @@ func (c *Coordinator) WriteLogged(ms []request.Mutation, cl cql.Consistency) err
 func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, done func(error)) {
 	var topology *ring.Topology
 	for i := range ms {
-		p := c.placed(ms[i].Table)
+		p := c.cluster.Placement(ms[i].Table)
 		if p == nil {
 			done(cql.Invalidf("keyspace %s does not exist", ms[i].Table.Keyspace))
 			return
@@ -45,7 +45,7 @@ func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, don
 	}
 	ms = request.Clone(ms)
 	made := c.made()
-	b := &batch{c: c, id: c.newID()}
+	b := &batch{c: c, id: c.chance.NewID()}
 	b.store(request.EncodeMutations(nil, ms), keepers, spares, level, func(err error) {
 		if err != nil {
 			done(err)
@@ -73,7 +73,7 @@ func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, made t
 	}
 	all := &joined{errs: make([]error, len(parts)), left: len(parts), done: done, partly: func(err error) error { return c.PartlyApplied(err, cl, cql.WriteBatch) }}
 	for i, part := range parts {
-		c.startWrites(c.placed(part[0].Table), part, cl, cql.WriteBatch, made, func(err error) { all.end(i, err) })
+		c.startWrites(c.cluster.Placement(part[0].Table), part, cl, cql.WriteBatch, made, func(err error) { all.end(i, err) })
 	}
 }
 
@@ -141,7 +141,7 @@ func (c *Coordinator) rankKeepers(near, far []*ring.Node) []*ring.Node {
 	slowness := func(n *ring.Node) int { return bucket(c.speeds.of(n.ID).micros.Load() / evenMicros) }
 	rank := func(list []*ring.Node) []*ring.Node {
 		for i := len(list) - 1; i > 0; i-- {
-			j := c.random(int64(i + 1))
+			j := c.chance.Random(int64(i + 1))
 			list[i], list[j] = list[j], list[i]
 		}
 		if c.batchlog != RandomRemote && c.batchlog != PreferLocal {
@@ -241,7 +241,7 @@ func (b *batch) remove() {
 // KeptBatch is a batch in a node's batch log.
 type KeptBatch struct {
 	ID schema.UUID
-	// Made and At both say when the node stored the batch. Made is read from the node's own counter (see Options.Count), and At from the
+	// Made and At both say when the node stored the batch. Made is read from the node's own counter (see Time.Count), and At from the
 	// node's trusted clock.
 	Made, At time.Time
 	Record   []byte
@@ -254,7 +254,7 @@ func (c *Coordinator) ReplayBatches() error {
 	replayer.replaying = true
 	return c.local.Batches(2*c.timeouts.Load().Write, func(b KeptBatch) {
 		id, made := b.ID, b.Made
-		ms, err := request.DecodeMutations(b.Record, c.table)
+		ms, err := request.DecodeMutations(b.Record, c.cluster.Table)
 		defer c.Depart().Add(-1)
 		if slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Table != nil && c.Truncating(m.Table.ID) }) {
 			// The batch is skipped while a TRUNCATE is under way. The next replay can tell whether the truncation has made the batch
@@ -263,7 +263,7 @@ func (c *Coordinator) ReplayBatches() error {
 		}
 		known := ms[:0]
 		for _, m := range ms {
-			if m.Table != nil && c.placed(m.Table) != nil && made.UnixMilli() > c.emptied(m.Table.ID) && !c.outlived(m.Table, b.At) {
+			if m.Table != nil && c.cluster.Placement(m.Table) != nil && made.UnixMilli() > c.store.TruncatedAt(m.Table.ID) && !c.outlived(m.Table, b.At) {
 				known = append(known, m)
 			}
 		}
@@ -295,6 +295,6 @@ const ReplayEvery = 10 * time.Second
 // A batch is too old if its age exceeds both gc_grace_seconds and one hour. It is also too old if some node may have purged tombstones
 // that are newer than the batch. The test for purged tombstones is skipped if the table's gc_grace_seconds is 0.
 func (c *Coordinator) outlived(t *schema.Table, made time.Time) bool {
-	return c.trusted().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour) ||
-		t.Options.GCGraceSeconds > 0 && made.Unix() < c.purged(t)
+	return c.time.Trusted().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour) ||
+		t.Options.GCGraceSeconds > 0 && made.Unix() < c.store.Purged(t)
 }

@@ -65,9 +65,9 @@ func TestBatchKeepers(t *testing.T) {
 			net.replicas[nodes[len(nodes)-1].Internode].delay = slow
 			s, _ := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": "1"})
 			p := ring.NewPlacement(ring.New(nodes), s, nodes[0])
-			c := New(Options{
-				Self: nodes[0], Replica: &fake{}, Net: net, Clock: bubbleClock{}, Random: rand.New(rand.NewPCG(1, 2)).Int64N, Batchlog: x.strategy,
-				NewID: func() schema.UUID { return schema.UUID{} }, Placement: func(*schema.Table) *ring.Placement { return p },
+			c := newCoordinator(rig{
+				Self: nodes[0], Replica: &fake{}, Net: net, Draw: rand.New(rand.NewPCG(1, 2)).Int64N, Batchlog: x.strategy,
+				Placed: func(*schema.Table) *ring.Placement { return p },
 			})
 			waited := 0
 			for range 40 {

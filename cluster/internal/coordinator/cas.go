@@ -145,11 +145,11 @@ func (c *Coordinator) startSerial(ctx context.Context, p *ring.Placement, rd *re
 // FinishRound runs a Paxos round on a partition, so that no earlier proposal stays undecided. All replicas must take part, because the
 // proposal may have been made at either SERIAL or LOCAL_SERIAL.
 func (c *Coordinator) FinishRound(ctx context.Context, t *schema.Table, key []byte) error {
-	p := c.placed(t)
+	p := c.cluster.Placement(t)
 	if p == nil {
 		return nil
 	}
-	r := c.newRound(ctx, p, &request.Read{Table: t, Keys: [][]byte{key}, Now: c.trusted().Unix(), RowLimit: 1}, cql.Serial)
+	r := c.newRound(ctx, p, &request.Read{Table: t, Keys: [][]byte{key}, Now: c.time.Trusted().Unix(), RowLimit: 1}, cql.Serial)
 	r.unanimous = true
 	r.elect()
 	return waitUntil(ctx, func(done func(error)) { r.beginRead(func(_ *answer.Answer, err error) { done(err) }) })

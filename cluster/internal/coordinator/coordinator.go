@@ -11,143 +11,31 @@ package coordinator
 
 import (
 	"cmp"
-	"context"
 	"errors"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/paxos"
-	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/row"
 )
-
-// Replica is the local replica. Besides plain reads and writes, it runs counter writes and conditional writes, which must read before they
-// write. It is safe for concurrent use.
-type Replica interface {
-	// Apply writes the mutations atomically, and returns when they are as durable as commitlog_sync requires. It keeps no reference to the
-	// mutations.
-	Apply(ms []request.Mutation) error
-	// ApplyDecided applies a write that other replicas have applied or will apply. Unlike Apply, it does not refuse the write because of
-	// the write's size or content. If the write fails anyway, the replica reports it to the operator as a stuck write of the given kind
-	// (see package stuck).
-	ApplyDecided(kind stuck.Kind, ms []request.Mutation) error
-	// Check tests the mutations without applying them. It returns the errors of Apply that do not depend on the stored data, such as the
-	// error for mutations that are too large.
-	Check(ms []request.Mutation) error
-	// Lead makes this node the leader of a counter write. It turns the increments into counter contexts of this node, applies the
-	// contexts, and returns them for the other replicas.
-	Lead(ms []request.Mutation) ([]request.Mutation, error)
-	// Agree runs a conditional write in one step, for a partition with no other replica. The write takes its place in the same order as
-	// the Paxos rounds of other nodes. The callback "decide" receives the write timestamp, and returns the mutations, if there are any.
-	Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error
-	// Read returns the rows, deletions included. An error from the iterator counts as a failure of the replica.
-	Read(ctx context.Context, rd *request.Read) (row.Iterator, error)
-	// Answer runs a read, and appends the result to dst in the encoding of package answer.
-	Answer(ctx context.Context, dst []byte, rd *request.Read) ([]byte, error)
-	// KeepBatch stores a logged batch until DropBatch is called with the batch's id.
-	KeepBatch(id schema.UUID, record []byte) error
-	DropBatch(id schema.UUID) error
-	// Batches calls f for each stored batch that is older than the given age.
-	Batches(age time.Duration, f func(KeptBatch)) error
-	// Paxos runs one step of Paxos.
-	Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error)
-}
-
-// Network reaches the other nodes.
-type Network interface {
-	// Call sends a request. It runs the callback "done" exactly once, and never before Call returns.
-	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
-	// Alive says whether n is believed to be up.
-	Alive(n *ring.Node) bool
-}
-
-// Clock supplies the monotonic time and timers. AfterFunc runs f after the duration d, and returns a function that cancels the timer.
-type Clock interface {
-	Now() time.Time
-	AfterFunc(d time.Duration, f func()) (stop func())
-}
-
-// Hints stores writes for the nodes that have missed them.
-type Hints interface {
-	// Keep stores a hint for a node, and reports whether it did. The mutations belong to one partition, and are encoded by
-	// request.EncodeMutations. The parameter "made" is the time of the write, taken from Options.Count.
-	Keep(n *ring.Node, mutations []byte, made time.Time) bool
-	// Save syncs all hints to disk, and passes the result to the callback "done".
-	Save(done func(ok bool))
-	// NoteLastCopy says that a write has succeeded only because its hints were stored.
-	NoteLastCopy()
-}
-
-// noHints implements Hints for a node that stores no hints.
-type noHints struct{}
-
-func (noHints) Keep(*ring.Node, []byte, time.Time) bool { return false }
-
-func (noHints) NoteLastCopy() {}
-
-func (noHints) Save(done func(ok bool)) { done(false) }
 
 // Timeouts are how long the coordinator waits for replicas.
 type Timeouts = cql.Timeouts
 
-// Options configure a Coordinator. Self, Replica, Net and Clock must be set.
+// Options hold the settings of a Coordinator. The zero value is valid.
 type Options struct {
-	// Self is this node. Its tokens are not used.
-	Self    *ring.Node
-	Replica Replica
-	Net     Network
-	Clock   Clock
-	// Token returns the token of a partition key.
-	Token func(key []byte) ring.Token
-	// Micros returns a unique write timestamp in microseconds.
-	Micros func() int64
-	// Random returns a random number below n.
-	Random func(n int64) int64
-	// Count returns the node's own counter, which never goes back. Trusted returns the node's best guess of the time. Package clock
-	// explains both. If either function is nil, the time comes from Options.Clock instead.
-	Count   func() int64
-	Trusted func() time.Time
-	// NewID returns a unique version 1 UUID.
-	NewID func() schema.UUID
-	// Table looks up a table by id. Placement returns the replicas of a table. Both return nil if the table or its keyspace was dropped.
-	Table     func(id schema.UUID) *schema.Table
-	Placement func(t *schema.Table) *ring.Placement
-	// TruncatedAt returns when this node last truncated a table, or 0 if it never has. The time is in milliseconds, and is read from the
-	// node's counter (see Options.Count). The function may be nil.
-	TruncatedAt func(table schema.UUID) int64
-	// Purged returns a time in Unix seconds. If a tombstone of the table is older than this time, some node may already have purged the
-	// tombstone. If Purged is nil, the time is 0.
-	Purged func(*schema.Table) int64
-	// Lacks reports whether the local replica would refuse a read with ErrLacking. If Lacks is nil, the replica never refuses a read in
-	// this way.
-	Lacks func(*request.Read) bool
-	// Held estimates how many partitions and rows of a table the local replica holds. If Held is nil, every table counts as empty.
-	Held func(*schema.Table) request.Held
-	// PeerLacksPaxosRead reports whether a peer is known to run a version without messaging.PaxosRead. A nil function counts as false.
-	PeerLacksPaxosRead func() bool
-	// Fence returns the oldest epoch whose requests the local replica accepts. If the function is nil, that epoch is 0.
-	Fence func() uint64
-	// Contended, unless nil, is called when a Paxos round has to be repeated because of a competing ballot.
-	Contended func(t *schema.Table, key []byte)
 	// MaxMessage is the largest message between nodes, in bytes. 0 means messaging.DefaultMaxMessage.
 	MaxMessage int
-	// Health says which replicas are sick. If it is nil, none is.
-	Health Health
-	// Slowed, unless nil, reports whether the local replica delays writes.
-	Slowed func() bool
-	// VotesSync is true if the local replica syncs its Paxos votes, so that a vote always waits for the disk.
-	VotesSync bool
-	// Hints stores the writes that other nodes have missed. It is nil if this node stores no hints.
-	Hints    Hints
-	Batchlog BatchlogStrategy
-	Timeouts Timeouts
+	// SyncConditionalWrites makes the Paxos votes for a partition with several replicas durable in every mode of the commit log. Such a
+	// vote then always waits for the disk.
+	SyncConditionalWrites bool
+	Batchlog              BatchlogStrategy
+	Timeouts              Timeouts
 }
 
 // Coordinator sends requests to replicas for the clients of one node. It is safe for concurrent use.
@@ -166,26 +54,17 @@ type Coordinator struct {
 
 // This struct holds the fields that all copies of a Coordinator share. The methods With and Within make such copies.
 type state struct {
-	self    *ring.Node
-	clock   Clock
-	token   func(key []byte) ring.Token
-	micros  func() int64
-	counter func() int64
-	trusted func() time.Time
-	random  func(n int64) int64
-	newID   func() schema.UUID
-	turns   turns
-	table   func(id schema.UUID) *schema.Table
-	placed  func(t *schema.Table) *ring.Placement
-	// This function returns when this node last truncated a table (see Options.TruncatedAt).
-	emptied            func(table schema.UUID) int64
-	fence              func() uint64
-	lacks              func(*request.Read) bool
-	hints              Hints
-	speeds             speeds
-	held               func(*schema.Table) request.Held
-	peerLacksPaxosRead func() bool
-	yields             yields
+	self        *ring.Node
+	partitioner token.Partitioner
+	clock       Clock
+	chance      Chance
+	time        Time
+	cluster     Cluster
+	store       Store
+	hints       Hints
+	turns       turns
+	speeds      speeds
+	yields      yields
 	// This map holds the recent read latencies, which determine the delay of speculative retries. It maps a paceKey to a *pace.
 	paces   sync.Map
 	layouts [256]atomic.Pointer[row.Layout]
@@ -196,56 +75,24 @@ type state struct {
 	// configured holds the node's own timeouts. Coordinator.timeouts points to it unless the client has chosen a timeout.
 	configured atomic.Pointer[Timeouts]
 
-	health      Health
-	votesSync   bool
-	slowed      func() bool
-	maxMessage  int
-	relays      relays
-	batchlog    BatchlogStrategy
-	truncations truncations
-	purged      func(*schema.Table) int64
-	contended   func(*schema.Table, []byte)
+	health                Health
+	syncConditionalWrites bool
+	maxMessage            int
+	relays                relays
+	batchlog              BatchlogStrategy
+	truncations           truncations
 }
 
-// New returns the coordinator of a node.
-func New(o Options) *Coordinator {
-	if o.Hints == nil {
-		o.Hints = noHints{}
-	}
-	if o.TruncatedAt == nil {
-		o.TruncatedAt = func(schema.UUID) int64 { return 0 }
-	}
-	if o.Count == nil {
-		o.Count = func() int64 { return o.Clock.Now().UnixMicro() }
-	}
-	if o.Trusted == nil {
-		o.Trusted = func() time.Time { return o.Clock.Now() }
-	}
-	if o.Fence == nil {
-		o.Fence = func() uint64 { return 0 }
-	}
-	if o.Purged == nil {
-		o.Purged = func(*schema.Table) int64 { return 0 }
-	}
-	if o.Held == nil {
-		o.Held = func(*schema.Table) request.Held { return request.Held{} }
-	}
-	if o.PeerLacksPaxosRead == nil {
-		o.PeerLacksPaxosRead = func() bool { return false }
-	}
-	if o.Lacks == nil {
-		o.Lacks = func(*request.Read) bool { return false }
-	}
-	c := &Coordinator{local: o.Replica, net: o.Net, state: &state{
-		self: o.Self, clock: o.Clock, token: o.Token, micros: o.Micros, counter: o.Count, trusted: o.Trusted, random: o.Random, newID: o.NewID, hints: o.Hints,
-		table: o.Table, placed: o.Placement, emptied: o.TruncatedAt, fence: o.Fence, lacks: o.Lacks, purged: o.Purged, held: o.Held, peerLacksPaxosRead: o.PeerLacksPaxosRead,
+// New returns the coordinator of the node "self". No argument may be nil. Nodes get their coordinator from replica.Assemble.
+func New(self *ring.Node, by token.Partitioner, local Replica, store Store, net Network, env Env, times Time, cluster Cluster,
+	health Health, hints Hints, o Options,
+) *Coordinator {
+	c := &Coordinator{local: local, net: net, state: &state{
+		self: self, partitioner: by, clock: env, chance: env, time: times, cluster: cluster, store: store, health: health, hints: hints,
+		batchlog: o.Batchlog, maxMessage: cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage), syncConditionalWrites: o.SyncConditionalWrites,
 	}}
-	if o.Random != nil {
-		c.rounds.Store(uint32(o.Random(1 << 32)))
-		c.relays.tickets.Store(uint64(o.Random(1 << 62)))
-	}
-	c.contended, c.batchlog, c.maxMessage = o.Contended, o.Batchlog, cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage)
-	c.health, c.votesSync, c.slowed = cmp.Or[Health](o.Health, noSuspects{}), o.VotesSync, o.Slowed
+	c.rounds.Store(uint32(env.Random(1 << 32)))
+	c.relays.tickets.Store(uint64(env.Random(1 << 62)))
 	c.timeouts = &c.configured
 	c.SetTimeouts(o.Timeouts)
 	return c
@@ -288,8 +135,11 @@ func (c *Coordinator) SetTimeouts(t Timeouts) {
 }
 
 // This method returns the creation time for a write that is stored as a hint or in a batch log. The time comes from the node's counter, so
-// it can be compared with Options.TruncatedAt even if the wall clock jumps.
-func (c *Coordinator) made() time.Time { return time.UnixMicro(c.counter()) }
+// it can be compared with Store.TruncatedAt even if the wall clock jumps.
+func (c *Coordinator) made() time.Time { return time.UnixMicro(c.time.Count()) }
+
+// token returns the token of a partition key.
+func (c *Coordinator) token(key []byte) ring.Token { return c.partitioner.Token(key) }
 
 // isSelf reports whether n is this node. It compares ids too, because a ring change creates new Node values.
 func (c *Coordinator) isSelf(n *ring.Node) bool { return n == c.self || n.ID == c.self.ID }
@@ -297,10 +147,10 @@ func (c *Coordinator) isSelf(n *ring.Node) bool { return n == c.self || n.ID == 
 // ErrOutdated means that a request used an outdated placement. The sender can retry once it has the new metadata.
 var ErrOutdated = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the replicas have changed since the request was made"}
 
-// This method returns ErrOutdated if a request with the given epoch is too old for the local replica (see Options.Fence). Epoch 0 is
+// This method returns ErrOutdated if a request with the given epoch is too old for the local replica (see Cluster.Fence). Epoch 0 is
 // always accepted.
 func (c *Coordinator) current(epoch uint64) error {
-	if epoch != 0 && epoch < c.fence() {
+	if epoch != 0 && epoch < c.cluster.Fence() {
 		return ErrOutdated
 	}
 	return nil

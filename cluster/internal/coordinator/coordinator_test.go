@@ -137,7 +137,7 @@ func writeOutcome(t *testing.T, seed uint64) {
 	case live-bad < need:
 		want = "failure"
 	}
-	c := New(Options{Self: nodes[0], Replica: net.replicas[nodes[0].Internode], Net: net, Clock: bubbleClock{}})
+	c := newCoordinator(rig{Self: nodes[0], Replica: net.replicas[nodes[0].Internode], Net: net})
 	got := outcome(t, c.Write(p, []request.Mutation{m}, cl, cql.WriteSimple))
 	if got != want {
 		t.Fatalf("seed %d: %v of %d live, %d good, %d bad, need %d: %s, want %s", seed, cl, live, good, bad, need, got, want)
@@ -183,7 +183,7 @@ func BenchmarkWriteLocal(b *testing.B) {
 	n := &ring.Node{DC: "dc1", Tokens: []token.Token{{}}}
 	s, _ := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": "1"})
 	p := ring.NewPlacement(ring.New([]*ring.Node{n}), s, n)
-	c := New(Options{Self: n, Replica: &fake{}, Net: &fakeNet{}, Clock: bubbleClock{}})
+	c := newCoordinator(rig{Self: n, Replica: &fake{}, Net: &fakeNet{}})
 	ms := []request.Mutation{{Table: &schema.Table{}, Key: []byte("k")}}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -201,7 +201,7 @@ func TestViewedWriteIsLocalLast(t *testing.T) {
 			local, net := &fake{}, &fakeNet{replicas: map[netip.AddrPort]*fake{b.Internode: {fate: other, delay: time.Millisecond}}}
 			s, _ := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": "2"})
 			m := request.Mutation{Table: &schema.Table{Views: []*schema.Table{{}}}, Key: []byte("k")}
-			c, begun := New(Options{Self: a, Replica: local, Net: net, Clock: bubbleClock{}}), time.Now()
+			c, begun := newCoordinator(rig{Self: a, Replica: local, Net: net}), time.Now()
 			ended := make(chan error)
 			c.StartWrite(ring.NewPlacement(ring.New([]*ring.Node{a, b}), s, a), []request.Mutation{m}, cql.One, cql.WriteSimple, func(err error) {
 				go func() { ended <- err }()

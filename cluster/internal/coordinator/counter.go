@@ -113,7 +113,7 @@ func isOverloaded(err error) bool {
 // lacksShard reports whether this node may have lost its own shard of the counter that the given mutation changes. The node cannot lead
 // the write then, because a leader adds the increment to its shard.
 func (c *Coordinator) lacksShard(m request.Mutation) bool {
-	return m.Counter && c.lacks(&request.Read{Table: m.Table, Keys: [][]byte{m.Key}})
+	return m.Counter && c.store.Lacks(&request.Read{Table: m.Table, Keys: [][]byte{m.Key}})
 }
 
 // lead applies increments locally and replicates the result.
@@ -151,7 +151,7 @@ func (c *Coordinator) Serve(s Server, spawn func(func())) {
 		if reply == nil || len(q.Body) == 0 {
 			return
 		}
-		ms, err := request.DecodeMutations(q.Body[1:], c.table)
+		ms, err := request.DecodeMutations(q.Body[1:], c.cluster.Table)
 		if err == nil && (len(ms) == 0 || ms[0].Table == nil) {
 			err = errNoTable
 		}
@@ -160,7 +160,7 @@ func (c *Coordinator) Serve(s Server, spawn func(func())) {
 			return
 		}
 		spawn(func() {
-			p := c.placed(ms[0].Table)
+			p := c.cluster.Placement(ms[0].Table)
 			if p == nil {
 				reply(nil, errNoTable)
 				return

@@ -58,7 +58,7 @@ func (r *repair) noteSurplus(merged *answer.Answer, has []map[answer.Element]boo
 		return err
 	}
 	var x row.Row
-	now := r.c.trusted().Unix()
+	now := r.c.time.Trusted().Unix()
 	for _, m := range answer.Diff(r.layout, merged, theirs, nil, false) {
 		err = errors.Join(err, m.EachRow(&x, func([]byte) {
 			if x.Liveness.IsLive(now) {

@@ -46,8 +46,8 @@ func TestLateRequests(t *testing.T) {
 			t.Fatal(err)
 		}
 		net := new(mute)
-		c := New(Options{Self: nodes[3], Net: net, Clock: bubbleClock{}, Token: func([]byte) ring.Token { return token.FromInt64(0) },
-			Placement: func(*schema.Table) *ring.Placement { return nil }})
+		c := newCoordinator(rig{Self: nodes[3], Net: net,
+			Placed: func(*schema.Table) *ring.Placement { return nil }})
 		key, clustering := []byte("key"), [][]byte{[]byte("clustering")}
 		bound := row.Bound{Values: clustering, Inclusive: true}
 		rd := &request.Read{Table: &schema.Table{Clustering: []*schema.Column{{}}}, Keys: [][]byte{key}, Slices: []row.Slice{{Start: bound, End: bound}}}

@@ -23,7 +23,7 @@ func (c *Coordinator) PullFrom(sources []*ring.Node) func([]*ring.Node) ([]*ring
 func (r *repair) copy() error {
 	var all *answer.Answer
 	r.nodes = []*ring.Node{r.source}
-	err := r.all(askAll, nil, &request.Read{Table: r.Table, Range: r.Range, Now: r.c.trusted().Unix(), ForRepair: true}, func(_ int, b []byte) (err error) {
+	err := r.all(askAll, nil, &request.Read{Table: r.Table, Range: r.Range, Now: r.c.time.Trusted().Unix(), ForRepair: true}, func(_ int, b []byte) (err error) {
 		if len(b) == 0 {
 			return errGrown
 		}
@@ -59,7 +59,7 @@ func (c *Coordinator) ScanNode(ctx context.Context, n *ring.Node, t *schema.Tabl
 	}
 	ranges = slices.Clone(ranges)
 	for rd := rest(); ; {
-		rd.Now = c.trusted().Unix()
+		rd.Now = c.time.Trusted().Unix()
 		var a *answer.Answer
 		err := waitUntil(ctx, func(done func(error)) {
 			c.askParts(ctx, 0, n, rd, kind, func(b []byte, err error) {

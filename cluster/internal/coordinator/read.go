@@ -117,7 +117,7 @@ func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consiste
 		}
 		local = local && c.holds(replicas) && (len(replicas) == 1 || c.inline(c.self))
 	}
-	return local && !c.lacks(rd), nil
+	return local && !c.store.Lacks(rd), nil
 }
 
 // ReplicaSets returns the replica sets of the partitions or token ranges that a read covers.

@@ -74,7 +74,7 @@ func newFarRing(seed uint64, near, far int) *farRing {
 }
 
 func (n *farNode) start() {
-	n.coord = New(Options{Self: n.self, Replica: n, Net: n, Clock: n.host, Hints: n, Random: n.host.Rand().Int64N})
+	n.coord = newCoordinator(rig{Self: n.self, Replica: n, Net: n, Clock: n.host, Hints: n, Draw: n.host.Rand().Int64N})
 	n.coord.Serve(n.host, func(f func()) { f() })
 	n.host.Handle(messaging.Write, func(q *messaging.Request, reply func([]byte, error)) {
 		n.epochs[q.Epoch] = true

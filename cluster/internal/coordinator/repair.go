@@ -210,7 +210,7 @@ type repair struct {
 // This method repairs the first rows of the remaining range, as many as fit into one comparison. It returns true if more of the range may
 // be left.
 func (r *repair) next() (more bool, err error) {
-	if r.p = r.c.placed(r.Table); r.p == nil {
+	if r.p = r.c.cluster.Placement(r.Table); r.p == nil {
 		return false, nil // there is no such keyspace any more
 	}
 	if r.source != nil && !r.copied {
@@ -219,7 +219,7 @@ func (r *repair) next() (more bool, err error) {
 			return false, err
 		}
 	}
-	rd := &request.Read{Table: r.Table, Now: r.c.trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only, Since: r.Since}
+	rd := &request.Read{Table: r.Table, Now: r.c.time.Trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only, Since: r.Since}
 	if r.shadowed != nil || r.surplus != nil {
 		rd.Now = beforeAnyPurge(r.Table)
 	}

@@ -60,14 +60,14 @@ type round struct {
 func (c *Coordinator) newRound(ctx context.Context, p *ring.Placement, rd *request.Read, serial cql.Consistency) *round {
 	r := &round{c: c, ctx: ctx, p: p, rd: rd, serial: serial}
 	r.elect()
-	r.synced = c.votesSync && len(r.writers) > 1
+	r.synced = c.syncConditionalWrites && len(r.writers) > 1
 	r.deadline = c.clock.Now().Add(c.timeouts.Load().CAS)
 	return r
 }
 
 // elect looks up the partition's replicas and voters. They may have changed since the last ballot.
 func (r *round) elect() {
-	if p := r.c.placed(r.rd.Table); p != nil {
+	if p := r.c.cluster.Placement(r.rd.Table); p != nil {
 		r.p = p
 	}
 	at := r.c.token(r.rd.Keys[0])
@@ -96,7 +96,7 @@ func (r *round) begin() {
 		r.fail(r.timeout(0))
 		return
 	}
-	if t := r.c.table(r.rd.Table.ID); t != nil && t.Transactional() != r.rd.Table.Transactional() {
+	if t := r.c.cluster.Table(r.rd.Table.ID); t != nil && t.Transactional() != r.rd.Table.Transactional() {
 		r.fail(request.ErrModeChanged)
 		return
 	}
@@ -114,7 +114,7 @@ func (r *round) begin() {
 		r.look()
 		return
 	}
-	r.ballot = paxos.Ballot{Time: max(r.c.micros(), r.seen.Load()+1), Node: r.c.author()}
+	r.ballot = paxos.Ballot{Time: max(r.c.time.Timestamp(), r.seen.Load()+1), Node: r.c.author()}
 	r.know(r.ballot.Time)
 	if short {
 		r.ask(messaging.PaxosRead, r.question(), r.prepared)
@@ -134,11 +134,9 @@ func (c *Coordinator) author() (id [8]byte) {
 // This method retries the round after a backoff, because another proposer is competing for the partition.
 func (r *round) again() {
 	r.contentions++
-	if f := r.c.contended; f != nil {
-		f(r.rd.Table, r.rd.Keys[0])
-	}
+	r.c.store.Contended(r.rd.Table, r.rd.Keys[0])
 	wait := min(firstBackoff<<min(r.contentions, 10), lastBackoff)
-	r.c.clock.AfterFunc(time.Duration(r.c.random(int64(wait))), func() {
+	r.c.clock.AfterFunc(time.Duration(r.c.chance.Random(int64(wait))), func() {
 		r.elect()
 		r.begin()
 	})

@@ -129,7 +129,7 @@ func (s *scan) ask(ahead bool) {
 
 // renew switches the scan to the newest placement, because a node may leave the ring during a long scan.
 func (s *scan) renew() {
-	if p := s.c.placed(s.rd.Table); p != nil && p.Epoch != s.p.Epoch {
+	if p := s.c.cluster.Placement(s.rd.Table); p != nil && p.Epoch != s.p.Epoch {
 		s.p = p
 	}
 }

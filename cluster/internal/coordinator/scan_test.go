@@ -31,7 +31,7 @@ func scanAcrossRingChanges(t *testing.T, seed uint64) {
 		want = append(want, byte(k))
 	}
 	now := randomPlacement(t, r, 1)
-	c := New(Options{Placement: func(*schema.Table) *ring.Placement { return now }})
+	c := newCoordinator(rig{Placed: func(*schema.Table) *ring.Placement { return now }})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
 	open := request.KeyBound{Open: true}

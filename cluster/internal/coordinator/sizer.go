@@ -104,7 +104,7 @@ func (z *sizer) guess(c *Coordinator, p *ring.Placement) {
 	}
 	plain := !rd.Searches() && len(rd.Filter) == 0
 	if share > 0 && !rd.Searches() {
-		held := c.held(rd.Table)
+		held := c.store.Held(rd.Table)
 		rows := held.Rows
 		if len(rd.Table.Clustering) == 0 || rd.Distinct || rd.PartitionLimit > 0 || rd.Slices != nil {
 			rows = held.Partitions
@@ -167,6 +167,6 @@ func (z *sizer) needsMore(block *answer.Answer) bool {
 
 // hasSmallPartitions reports whether the table's partitions are so small that a page of results probably spans more than one.
 func (c *Coordinator) hasSmallPartitions(rd *request.Read) bool {
-	held := c.held(rd.Table)
+	held := c.store.Held(rd.Table)
 	return held.Partitions > 0 && held.Rows/held.Partitions < int64(rd.RowLimit/2)
 }

@@ -17,12 +17,6 @@ type Health interface {
 	DiskDoubted() bool
 }
 
-// noSuspects is the Health of a coordinator that trusts all nodes.
-type noSuspects struct{}
-
-func (noSuspects) Suspect(*ring.Node) bool { return false }
-func (noSuspects) DiskDoubted() bool       { return false }
-
 // Suspect reports whether requests should not wait for a node.
 func (c *Coordinator) Suspect(n *ring.Node) bool { return c.health.Suspect(n) }
 
@@ -33,7 +27,7 @@ func (c *Coordinator) inline(n *ring.Node) bool { return c.isSelf(n) && !c.healt
 // writesInline is inline for a write. The caller may be the goroutine that reads a peer's answers, which must not sleep while the storage
 // engine slows writes.
 func (c *Coordinator) writesInline(n *ring.Node) bool {
-	return c.inline(n) && (c.slowed == nil || !c.slowed())
+	return c.inline(n) && !c.store.Slowed()
 }
 
 // leastSpareDelay is the shortest time after which a step that writes asks a spare replica. It leaves room for a slow sync.

@@ -34,7 +34,7 @@ func newPacedRing(delay func(int64) time.Duration) *pacedRing {
 	}
 	s, _ := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": "3"})
 	r := &pacedRing{placement: ring.NewPlacement(ring.New(nodes), s, nodes[0]), replicas: nodes[1:], table: new(schema.Table)}
-	r.Coordinator, r.table.Options.SpeculativeRetry = New(Options{Self: nodes[0], Net: r, Clock: bubbleClock{}}), "99p"
+	r.Coordinator, r.table.Options.SpeculativeRetry = newCoordinator(rig{Self: nodes[0], Net: r}), "99p"
 	r.delay.Store(&delay)
 	return r
 }

@@ -96,7 +96,7 @@ func TestSpeculationReplacesData(t *testing.T) {
 	for _, cl := range []cql.Consistency{cql.One, cql.Quorum} {
 		for _, fault := range []error{ErrLacking, messaging.ErrTimeout, &messaging.Failure{Text: "disk on fire"}} {
 			synctest.Test(t, func(t *testing.T) {
-				c := New(Options{Self: nodes[0], Replica: &fake{}, Net: &emptyReplicas{fault: fault}, Clock: bubbleClock{}})
+				c := newCoordinator(rig{Self: nodes[0], Replica: &fake{}, Net: &emptyReplicas{fault: fault}})
 				begun, ended := time.Now(), make(chan error, 1)
 				c.startBlock(t.Context(), p, &request.Read{Table: table, Keys: [][]byte{{1}}}, nodes[1:], cl, func(_ *answer.Answer, err error) { ended <- err })
 				if err := <-ended; err != nil || time.Since(begun) > time.Millisecond {

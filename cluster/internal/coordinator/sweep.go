@@ -161,7 +161,7 @@ func (s *sweep) plan() (groups []*surveyGroup) {
 			threads[part.Table.ID] = len(threads) % s.window.threads
 		}
 		s.open[i]++
-		r := repair{p: s.c.placed(part.Table), left: part.keys()}
+		r := repair{p: s.c.cluster.Placement(part.Table), left: part.keys()}
 		for last := r.p == nil; !last; {
 			x := stretch{part: i, placement: r.p}
 			var nodes []*ring.Node
@@ -291,7 +291,7 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 		if g.Rest > 0 {
 			q.rows = gentleRows
 		}
-		now := g.c.trusted().Unix()
+		now := g.c.time.Trusted().Unix()
 		for i := 0; i < min(g.stretches, len(g.left)) && g.holds(&g.left[i], i == 0); i++ {
 			part := &g.Parts[g.left[i].part]
 			q.reads = append(q.reads, &request.Read{Table: part.Table, Range: g.left[i].keys, Now: now, Since: part.Since})
@@ -314,7 +314,7 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 // lookup and returns true. The parameter "anew" forces the lookup even then.
 func (g *surveyGroup) holds(x *stretch, anew bool) bool {
 	part := &g.Parts[x.part]
-	r := repair{p: g.c.placed(part.Table), left: x.keys}
+	r := repair{p: g.c.cluster.Placement(part.Table), left: x.keys}
 	if r.p == nil || r.p == x.placement && !anew {
 		return r.p != nil
 	}

@@ -77,8 +77,8 @@ func newSweptRing(t *testing.T, nodes int) *sweptRing {
 	}
 	s, _ := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": fmt.Sprint(nodes)})
 	p := ring.NewPlacement(ring.New(members), s, members[0])
-	r.coord = New(Options{
-		Self: members[0], Replica: r.replicas[0], Net: r, Clock: bubbleClock{}, Token: token.Murmur3{}.Token, Placement: func(*schema.Table) *ring.Placement { return p },
+	r.coord = newCoordinator(rig{
+		Self: members[0], Replica: r.replicas[0], Net: r, Placed: func(*schema.Table) *ring.Placement { return p },
 	})
 	t.Cleanup(func() { time.Sleep(time.Hour) }) // for the answers that nobody waits for
 	return r
@@ -366,7 +366,7 @@ func FuzzSurvey(f *testing.F) {
 			t.Errorf("reply %x", reply)
 		}
 		if profiles, _, err := decodeProfiles(b, 1); err == nil {
-			c := New(Options{Token: token.Murmur3{}.Token})
+			c := newCoordinator(rig{})
 			if segments, _ := c.segments(request.KeyRange{}, []witness{{profile: profiles[0]}, {profile: profiles[0]}}, false); len(segments) == 0 {
 				t.Error("a range has no segments")
 			}

@@ -164,6 +164,6 @@ func (c *Coordinator) truncating(table schema.UUID, since time.Time) bool {
 	}
 	// The table may also have been emptied without a call of BeginTruncation. That happens in a DROP, and in a TRUNCATE whose coordinator
 	// runs an older version.
-	at := c.emptied(table)
+	at := c.store.TruncatedAt(table)
 	return at > 0 && c.made().Sub(time.UnixMilli(at)) < c.clock.Now().Sub(since)
 }

@@ -48,7 +48,7 @@ func (c *Coordinator) StartWrite(p *ring.Placement, ms []request.Mutation, cl cq
 func (c *Coordinator) SufficientForAll(ms []request.Mutation, cl cql.Consistency) error {
 	for i := range ms {
 		// If the keyspace was dropped, the write itself fails later.
-		if p := c.placed(ms[i].Table); p != nil {
+		if p := c.cluster.Placement(ms[i].Table); p != nil {
 			if err := c.sufficient(p, ms[i:i+1], cl); err != nil {
 				return err
 			}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"strings"
@@ -15,9 +16,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/clock"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/replica"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/system"
@@ -67,19 +70,21 @@ func newSite(t *testing.T, replicas int) *site {
 	strategy, err := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": fmt.Sprint(replicas)})
 	s.must(err)
 	p, by := ring.NewPlacement(ring.New(nodes), strategy, nodes[0]), token.Murmur3{}
-	placement, micros := func(*schema.Table) *ring.Placement { return p }, func() int64 { return time.Now().UnixMicro() }
+	times, local := clock.New(clock.Options{}), tables[schema.TableID("system", "local")]
+	fixed := fixedRing{tables: tables, placement: p, clock: times, ids: clock.NewUUIDs(times, rand.New(rand.NewPCG(1, 2)))}
 	for i, n := range nodes {
 		m := &member{Node: n, handlers: map[messaging.Verb]messaging.Handler{}}
 		m.gaps, _ = refill.Open(nil, "", by)
 		m.engine, err = storage.Open("data", storage.Options{FS: vfs.NewMem(), SegmentSize: 64 << 10})
 		s.must(err)
 		t.Cleanup(func() { s.must(m.engine.Close()) })
-		_, err = m.engine.Replay(schema.SnapshotOf(s.table))
+		_, err = m.engine.Replay(schema.SnapshotOf(s.table, local))
 		s.must(err)
-		r := replica.New(replica.Options{
-			Engine: m.engine, Host: n.ID, Micros: micros, Count: micros, Now: time.Now, Token: by.Token, Placement: placement, Gaps: m.gaps,
-			Table: func(id schema.UUID) *schema.Table { return tables[id] },
-		})
+		events := &tableevents.Log{
+			Engine: m.engine, Table: local, Partitioner: by, Clock: times, Exists: func(id schema.UUID) bool { return tables[id] != nil },
+		}
+		s.must(events.Load(t.Context()))
+		r, c := replica.Assemble(n, m.engine, times, events, m.gaps, fixed, fixed, s, fixed, coordinator.NoHints{}, replica.Options{})
 		r.Serve(replica.Peers{
 			Net: m, Spawn: func(f func()) { f() }, Await: func(_ uint64, _ time.Time, then func()) { then() },
 			Context: func(end time.Time) (context.Context, context.CancelFunc) {
@@ -88,9 +93,8 @@ func newSite(t *testing.T, replicas int) *site {
 		})
 		if s.members = append(s.members, m); i == 0 {
 			s.options = refill.Options{
-				Gaps: m.gaps, Self: n.ID, Engine: m.engine, Placement: placement, Log: slog.New(slog.DiscardHandler),
-				Coordinator: coordinator.New(coordinator.Options{Self: n, Replica: r, Net: s, Clock: s, Token: by.Token, Placement: placement, Micros: micros}),
-				Alive:       s.Alive, Lost: func(n *ring.Node) bool { return s.members[n.ID[0]].lost.Load() },
+				Gaps: m.gaps, Self: n.ID, Engine: m.engine, Placement: fixed.Placement, Log: slog.New(slog.DiscardHandler),
+				Coordinator: c, Alive: s.Alive, Lost: func(n *ring.Node) bool { return s.members[n.ID[0]].lost.Load() },
 				Others: func() refill.Others { return s }, Snapshot: func(context.Context, *schema.Table) error { return nil },
 				Testify:      func(context.Context, *schema.Table, []*ring.Node) (refill.Testimony, error) { return s.testimony, nil },
 				NeedsConsent: func(t *schema.Table) bool { return t == s.table }, Refilled: ignore, Abandoned: ignore,
@@ -109,13 +113,7 @@ func (s *site) must(err error) {
 	}
 }
 
-func (s *site) Now() time.Time          { return time.Now() }
 func (s *site) Alive(n *ring.Node) bool { return !s.members[n.ID[0]].down.Load() }
-
-func (s *site) AfterFunc(d time.Duration, f func()) func() {
-	timer := time.AfterFunc(d, f)
-	return func() { timer.Stop() }
-}
 
 func (s *site) Call(to netip.AddrPort, m messaging.Message, done func([]byte, error)) {
 	q := &messaging.Request{Body: slices.Clone(m.Body), Deadline: time.Now().Add(m.Timeout)}

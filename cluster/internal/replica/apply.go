@@ -17,7 +17,7 @@ import (
 // cluster/DESIGN.md lists the reasons for a refusal, and what becomes of each kind of write.
 
 // Stuck returns the list of stuck writes. These are writes that can no longer be taken back, but that this node fails to apply or deliver.
-func (r *Replica) Stuck() *stuck.List { return r.opts.Stuck }
+func (r *Replica) Stuck() *stuck.List { return r.stuck }
 
 // Check implements coordinator.Replica.
 func (r *Replica) Check(ms []request.Mutation) error { return r.engine.Check(ms) }
@@ -59,9 +59,9 @@ func (r *Replica) applyDecided(kind stuck.Kind, ms []request.Mutation) (commit s
 		switch m := &ms[i]; {
 		case isOwn(m.Table):
 		case err == nil:
-			r.opts.Stuck.Clear(kind, m.Table.ID, m.Key)
+			r.stuck.Clear(kind, m.Table.ID, m.Key)
 		default:
-			r.opts.Stuck.Note(kind, m.Table, m.Key, err)
+			r.stuck.Note(kind, m.Table, m.Key, err)
 		}
 	}
 	return commit, err
@@ -78,7 +78,7 @@ func isOwn(t *schema.Table) bool { return t.Keyspace == "system" }
 
 // checkOpen returns an error if the replica takes no writes for one of the mutations' tables.
 func (r *Replica) checkOpen(ms []request.Mutation) error {
-	if r.opts.Gaps.Outdated() && slices.ContainsFunc(ms, func(m request.Mutation) bool { return !isOwn(m.Table) }) {
+	if r.gaps.Outdated() && slices.ContainsFunc(ms, func(m request.Mutation) bool { return !isOwn(m.Table) }) {
 		return coordinator.ErrLacking
 	}
 	if ks := r.opts.FailWrites; ks != "" && slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Table.Keyspace == ks }) {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
-	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -37,9 +37,10 @@ func TestTruncateBesideOlderPeer(t *testing.T) {
 	r := newRing(t, 1, 1, 1)
 	defer r.close()
 	n := r.nodes[0]
-	o, now := &n.replica.opts, n.host.Now()
-	count := now.Add(10 * time.Second).UnixMicro()
-	o.Count, o.PeerRoundsOutlastTruncate, o.TruncatedAt = func() int64 { return count }, func() bool { return true }, func(schema.UUID) int64 { return count / 1000 }
+	now := n.host.Now()
+	r.olderPeers = true
+	n.clock.Pass(now.Add(10 * time.Second).UnixMicro())
+	n.must(n.replica.events.Note(tableevents.Truncated, n.clock.Count()/1000, r.table.ID))
 	if lead := time.UnixMicro(n.replica.acceptor.limitsOf(r.table, intBytes(0)).floor).Sub(now); lead < 0 || lead > 2*time.Millisecond {
 		t.Errorf("ballots must be %v ahead", lead)
 	}

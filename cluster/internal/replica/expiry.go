@@ -5,15 +5,13 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
 const (
-	// PaxosKept is the least time for which the Paxos state of a partition stays on disk. Ballots that are older than this are refused, so
-	// removing the state breaks no promise. Source: SystemKeyspace.legacyPaxosTtlSec.
-	PaxosKept = 3 * time.Hour
 	// roundTime is longer than any Paxos round takes. An accepted proposal stays valid for at least this long, however short
 	// gc_grace_seconds is.
 	roundTime = time.Minute
@@ -46,18 +44,24 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	if t == nil {
 		return l
 	}
-	o := &a.r.opts
-	if at := o.TruncatedAt(t.ID); at > 0 && o.PeerRoundsOutlastTruncate() {
+	if at := a.r.events.EmptiedAt(t.ID); at > 0 && a.r.cluster.PeerRoundsOutlastTruncate() {
 		// The truncation time comes from the node's monotonic counter, which may run ahead of the real time. Ballots must exceed the
 		// truncation time, so they would be pushed into the future too. Convert the value to the node's best estimate of the real time
 		// (see package clock).
 		l.truncated = a.timeOf(at*1000 + 999)
 	}
-	now, purged := o.Now(), o.Purged(t, o.Token(key))*1e6
+	now, purged := a.r.clock.Trusted(), a.purged(t, key)*1e6
 	l.repeat = max(l.truncated, purged)
 	l.open = max(l.truncated, min(purged, now.Add(-roundTime).UnixMicro()))
-	l.floor = max(l.open+1, now.Add(-PaxosKept).UnixMicro())
+	l.floor = max(l.open+1, now.Add(-tableevents.PaxosKept).UnixMicro())
 	return l
+}
+
+// purged returns a time in Unix seconds. All replicas of the partition have every write from before that time, and may have purged the
+// tombstones among those writes.
+func (a *acceptor) purged(t *schema.Table, key []byte) int64 {
+	p, at := a.r.cluster.Placement(t), a.r.token(key)
+	return a.r.events.Purged(t, at, p == nil || len(p.Writers(at)) > 1)
 }
 
 // leastCount distinguishes two kinds of timestamps on rows of system.paxos. Older releases wrote small version numbers, which are all
@@ -88,14 +92,14 @@ func (a *acceptor) dropPurged(table schema.UUID, key []byte, s *paxos.State, sto
 	if s.Committed.Time <= storedAt+clockSlack.Microseconds() {
 		return
 	}
-	if o, t := &a.r.opts, a.r.opts.Table(table); t != nil && storedAt <= o.Purged(t, o.Token(key))*1e6 {
+	if t := a.r.cluster.Table(table); t != nil && storedAt <= a.purged(t, key)*1e6 {
 		s.Update = nil
 	}
 }
 
 // timeOf converts an earlier value of this node's monotonic counter to real time, in microseconds. Package clock explains the counter.
 func (a *acceptor) timeOf(count int64) int64 {
-	return timeOf(count, a.r.opts.Count(), a.r.opts.Now().UnixMicro())
+	return timeOf(count, a.r.clock.Count(), a.r.clock.Trusted().UnixMicro())
 }
 
 // timeOf converts "count", a past value of some node's monotonic counter, to real time. The parameter "counter" is a later reading of the
@@ -149,18 +153,18 @@ func (r *Replica) Obsolete(key []byte, x *row.Row) bool {
 	}
 	id := schema.UUID(x.Clustering[0])
 	s, stored := r.acceptor.stateOf(x)
-	last, now := max(s.Promised.Time, s.Committed.Time), r.opts.Now()
+	last, now := max(s.Promised.Time, s.Committed.Time), r.clock.Trusted()
 	if stored < leastCount {
 		stored = last
 	}
 	// The Paxos state is older than the table's last truncation, so it can be dropped. No running round relies on its promise. The promise
 	// is not needed to keep new timestamps above the earlier rows either, because the truncation has removed those rows.
-	if stored/1000 <= r.opts.TruncatedAt(id) {
+	if stored/1000 <= r.events.EmptiedAt(id) {
 		return true
 	}
-	t := r.opts.Table(id)
+	t := r.cluster.Table(id)
 	if t == nil {
 		return last < now.Add(-orphanKept).UnixMicro()
 	}
-	return last <= r.acceptor.limitsOf(t, key).open && last < now.Add(-PaxosKept).UnixMicro()
+	return last <= r.acceptor.limitsOf(t, key).open && last < now.Add(-tableevents.PaxosKept).UnixMicro()
 }

@@ -153,7 +153,7 @@ func (f *fed) serve(m *member) {
 		},
 		Level: m.coord.StartLevelling, Sink: func(*metadata.Feed) feed.Sink { return &simulatedSink{consumer: f.consumer, on: m} },
 		Batch: f.batch, Memory: f.memory, Post: post, Spawn: func(run func()) { run() },
-		Notices: m.engine.Notices(), SyncLog: m.engine.Sync, Await: m.await, Fence: m.fence, Log: m.logger(),
+		Notices: m.engine.Notices(), SyncLog: m.engine.Sync, Await: m.await, Fence: m.Fence, Log: m.logger(),
 	})
 	for _, v := range feed.Verbs {
 		m.host.Handle(v, m.feeds.Serve(v))
@@ -199,7 +199,7 @@ func (f *fed) state(action schema.FeedAction) {
 func (f *fed) execute(m *member, d *schema.FeedDef) {
 	c, err := feed.Plan(m.machine.State(), d, feed.Site{
 		HasExactKeys: func() bool { return true },
-		Self:         m.self, Now: m.host.Now(), NewID: m.replica.opts.NewID(), Sinks: map[string]bool{"s": false},
+		Self:         m.self, Now: m.host.Now(), NewID: m.NewID(), Sinks: map[string]bool{"s": false},
 		Placement: func(*schema.Table) *ring.Placement { return m.placement() },
 	})
 	if c != nil && err == nil {

@@ -39,7 +39,7 @@ func (e HintEnv) Now() time.Time { return time.UnixMicro(e.Count()) }
 func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, error)) {
 	end := func(err error) { e.AfterFunc(0, func() { done(nil, err) }) }
 	r, c := e.Node()
-	if r == nil || r.opts.Gaps.Outdated() {
+	if r == nil || r.gaps.Outdated() {
 		end(errNotYet)
 		return
 	}
@@ -61,8 +61,8 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 	}
 	if !to.IsValid() {
 		var heir *ring.Node
-		if p := r.opts.Placement(ms[0].Table); p != nil && p.Other() == nil { // a running move may already have copied the range
-			heir = sliceutil.Find(p.Replicas(ms[0].Token), r.opts.Alive)
+		if p := r.cluster.Placement(ms[0].Table); p != nil && p.Other() == nil { // a running move may already have copied the range
+			heir = sliceutil.Find(p.Replicas(ms[0].Token), r.alive)
 		}
 		if heir == nil {
 			end(errNotYet)
@@ -81,7 +81,7 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 	}
 	send(messaging.SiftedHint, age, func(b []byte, err error) {
 		if messaging.IsUnserved(err) {
-			send(messaging.Hint, r.opts.Now().UnixMilli()-age, done)
+			send(messaging.Hint, r.clock.Trusted().UnixMilli()-age, done)
 		} else {
 			done(b, err)
 		}
@@ -94,9 +94,9 @@ func (r *Replica) noteDelivery(to netip.AddrPort, ms []request.Mutation, err err
 	refusal, refused := errors.AsType[*messaging.Failure](err)
 	switch {
 	case err == nil:
-		r.opts.Stuck.Clear(stuck.Hint, ms[0].Table.ID, ms[0].Key)
+		r.stuck.Clear(stuck.Hint, ms[0].Table.ID, ms[0].Key)
 	case errors.Is(err, messaging.ErrTooLarge), refused && refusal.Reason == cql.ReasonUnknown && *refusal != *errNotYet && !messaging.IsUnserved(err):
-		r.opts.Stuck.Note(stuck.Hint, ms[0].Table, ms[0].Key, fmt.Errorf("node %v: %w", to, err))
+		r.stuck.Note(stuck.Hint, ms[0].Table, ms[0].Key, fmt.Errorf("node %v: %w", to, err))
 	}
 }
 
@@ -109,7 +109,7 @@ func (r *Replica) decodeHint(body hint.Body) (head int64, ms []request.Mutation,
 	if !ok {
 		return 0, nil, errEmpty
 	}
-	ms, err = request.DecodeMutations(record, r.opts.Table)
+	ms, err = request.DecodeMutations(record, r.cluster.Table)
 	return head, slices.DeleteFunc(ms, func(m request.Mutation) bool { return m.Table == nil }), err
 }
 
@@ -118,7 +118,7 @@ func (r *Replica) decodeHint(body hint.Body) (head int64, ms []request.Mutation,
 // The parameters "made" and "age" are the hint's creation time and age, in milliseconds. Source: org.apache.cassandra.hints.Hint.apply.
 func (r *Replica) sift(ms []request.Mutation, made, age int64) []request.Mutation {
 	return slices.DeleteFunc(ms, func(m request.Mutation) bool {
-		return outlived(m, age) || made <= r.opts.TruncatedAt(m.Table.ID)
+		return outlived(m, age) || made <= r.events.EmptiedAt(m.Table.ID)
 	})
 }
 
@@ -134,7 +134,7 @@ func (r *Replica) takeHint(q *messaging.Request) ([]byte, error) {
 	}
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
-	if slices.ContainsFunc(ms, func(m request.Mutation) bool { return r.opts.Remade(m.Table.ID, q.Epoch) }) {
+	if slices.ContainsFunc(ms, func(m request.Mutation) bool { return r.cluster.Remade(m.Table.ID, q.Epoch) }) {
 		// The table may have been dropped and created again, and the sender of the hint does not know that yet.
 		return nil, errNotYet
 	}
@@ -150,7 +150,7 @@ func (r *Replica) takeLegacyHint(q *messaging.Request) ([]byte, error) {
 	}
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
-	age := r.opts.Now().UnixMilli() - made
+	age := r.clock.Trusted().UnixMilli() - made
 	return nil, r.applyHint(r.sift(ms, made, age), age)
 }
 
@@ -159,17 +159,17 @@ func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 	if len(ms) == 0 {
 		return nil
 	}
-	if p := r.opts.Placement(ms[0].Table); p == nil || ring.Has(p.Writers(ms[0].Token), r.opts.Host) {
+	if p := r.cluster.Placement(ms[0].Table); p == nil || ring.Has(p.Writers(ms[0].Token), r.self.ID) {
 		return r.ApplyDecided(stuck.Hint, ms)
 	}
 	// This node is no longer a replica of the partition. It stores the hint as a batch, which is replayed to the current replicas and
 	// expires when the hint would.
 	age = max(age, 0)
-	made := r.opts.Count()/1000 - age
+	made := r.clock.Count()/1000 - age
 	for _, m := range ms {
-		made = max(made, r.opts.TruncatedAt(m.Table.ID)+1)
+		made = max(made, r.events.EmptiedAt(m.Table.ID)+1)
 	}
 	return r.ApplyDecided(stuck.Hint, []request.Mutation{r.batchRow(coordinator.KeptBatch{
-		ID: r.opts.NewID(), Made: time.UnixMilli(made), At: time.UnixMilli(r.opts.Now().UnixMilli() - age), Record: request.EncodeMutations(nil, ms),
+		ID: r.env.NewID(), Made: time.UnixMilli(made), At: time.UnixMilli(r.clock.Trusted().UnixMilli() - age), Record: request.EncodeMutations(nil, ms),
 	})})
 }

@@ -64,6 +64,12 @@ func (r *Replica) InheritBallots(ctx context.Context, c *coordinator.Coordinator
 	})
 }
 
+// truncatedOn fetches the times at which another node has last truncated its tables, in milliseconds of that node's counter.
+func (r *Replica) truncatedOn(ctx context.Context, n *ring.Node) (func(table schema.UUID) int64, error) {
+	theirs, err := r.events.Fetch(ctx, r.coord, n)
+	return theirs.EmptiedAt, err
+}
+
 var errTruncated = errors.New("a table was truncated while its Paxos state was copied")
 
 // FinishRounds commits or discards the changes of a table that a node has accepted and not committed.
@@ -90,19 +96,19 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 			if item.Row == nil || len(item.Row.Clustering[0]) != len(schema.UUID{}) {
 				continue
 			}
-			if t := r.opts.Table(schema.UUID(item.Row.Clustering[0])); t != nil {
+			if t := r.cluster.Table(schema.UUID(item.Row.Clustering[0])); t != nil {
 				if truncatedAt == nil {
-					if truncatedAt, err = r.opts.TruncatedOn(ctx, n); err != nil {
+					if truncatedAt, err = r.truncatedOn(ctx, n); err != nil {
 						return err
 					}
-					if counter, err = r.opts.CountOn(ctx, n); err != nil {
+					if counter, err = r.cluster.CountOn(ctx, n); err != nil {
 						return err
 					}
-					now = r.opts.Now().UnixMicro()
+					now = r.clock.Trusted().UnixMicro()
 				}
 				s, version := r.acceptor.stateOf(item.Row)
 				dropTruncated(s, version, truncatedAt(t.ID))
-				storedAt := r.opts.Now().UnixMicro()
+				storedAt := r.clock.Trusted().UnixMicro()
 				if version >= leastCount {
 					storedAt = min(storedAt, timeOf(r.acceptor.committedAt(item.Row, s, version), cmp.Or(counter, now), now))
 				}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/transaction"
-	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -30,24 +29,6 @@ func (r *testRing) withLists(keep time.Duration) *testRing {
 		addColumn(t, "lease", schema.Regular, types.TInt)
 	}
 	return r
-}
-
-func (n *node) voterOptions() transaction.Options {
-	return transaction.Options{
-		Clock: n.host, Fence: n.fence, Keep: n.ring.keep,
-		Spawn: func(f func()) { // goroutines overtake each other
-			n.host.AfterFunc(time.Duration(n.host.Rand().Int64N(1+int64(n.ring.world.Faults.MaxDelay)/8)), f)
-		},
-		Epoch: func() uint64 {
-			if n.member == nil {
-				return 0
-			}
-			return n.member.machine.State().Epoch
-		},
-		Nodes: func() []*ring.Node {
-			return sliceutil.Filter(n.placement().Topology.Nodes(), func(x *ring.Node) bool { return n.member == nil || !n.member.machine.State().IsLost(x.ID) })
-		},
-	}
 }
 
 func (n *node) startRunner() {

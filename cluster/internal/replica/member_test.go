@@ -77,7 +77,7 @@ func (m *member) open() {
 	m.start()
 	log := m.logger()
 	streams := stream.New(stream.Options{
-		Engine: m.engine, Dial: m.dial, Now: m.host.Now, NewID: m.replica.opts.NewID, Log: log, Remote: func(netip.AddrPort) bool { return false },
+		Engine: m.engine, Dial: m.dial, Now: m.host.Now, NewID: m.NewID, Log: log, Remote: func(netip.AddrPort) bool { return false },
 		Admit: func(_ context.Context, p stream.Plan) error { return mover.Admit(m.machine.State(), p) },
 	})
 	m.serveStreams(streams)
@@ -107,7 +107,7 @@ func (m *member) open() {
 }
 
 func (m *member) propose(c *metadata.Command, done func(metadata.Outcome)) {
-	c.ID = m.replica.opts.NewID()
+	c.ID = m.NewID()
 	m.host.AfterFunc(0, func() { m.machine.Propose(c, done) })
 }
 

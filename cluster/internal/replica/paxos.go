@@ -50,7 +50,7 @@ func newAcceptor(r *Replica, table *schema.Table) *acceptor {
 	a.columns.promised, a.columns.accepted, a.columns.proposal = id("in_progress_ballot"), id("proposal_ballot"), id("proposal")
 	a.columns.committed, a.columns.update = id("most_recent_commit_at"), id("most_recent_commit")
 	a.columns.commitMark = id("most_recent_commit_version")
-	a.started = r.opts.Now().UnixMicro()
+	a.started = r.clock.Trusted().UnixMicro()
 	a.alone.Store(a.started)
 	a.asked.Store(!a.isEmpty())
 	return a
@@ -60,7 +60,7 @@ func newAcceptor(r *Replica, table *schema.Table) *acceptor {
 func (a *acceptor) isEmpty() bool {
 	open := request.KeyBound{Open: true}
 	it, err := a.r.engine.Read(context.Background(), &request.Read{
-		Table: a.table, Range: request.KeyRange{Start: open, End: open}, RowLimit: 1, Now: a.r.opts.Now().Unix(),
+		Table: a.table, Range: request.KeyRange{Start: open, End: open}, RowLimit: 1, Now: a.r.clock.Trusted().Unix(),
 	})
 	if err != nil {
 		return false
@@ -70,7 +70,7 @@ func (a *acceptor) isEmpty() bool {
 }
 
 // Paxos runs a messaging.PaxosPrepare, PaxosRead, PaxosPropose or PaxosCommit step. When the method returns, the new state is as durable
-// as commitlog_sync and Options.SyncVotes require.
+// as commitlog_sync and sync_conditional_writes require.
 func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error) {
 	a := r.acceptor
 	if q.Ballot.Time > lastBallot {
@@ -80,7 +80,7 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 		return &paxos.Reply{}, nil
 	}
 	// The replica has lost Paxos state of this partition. It may have forgotten a vote, so it must not vote.
-	if v != messaging.PaxosCommit && r.opts.Gaps.HasKey(a.table, q.Key) {
+	if v != messaging.PaxosCommit && r.gaps.HasKey(a.table, q.Key) {
 		return nil, coordinator.ErrLacking
 	}
 	if v == messaging.PaxosPropose {
@@ -90,9 +90,9 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	}
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
-	limits := a.limitsOf(r.opts.Table(q.Table), q.Key)
+	limits := a.limitsOf(r.cluster.Table(q.Table), q.Key)
 	if (v == messaging.PaxosPrepare || v == messaging.PaxosRead) && !q.Ballot.IsZero() {
-		left, err := r.leftByTransactions(r.opts.Table(q.Table), q.Key, q.Ballot.Time)
+		left, err := r.leftByTransactions(r.cluster.Table(q.Table), q.Key, q.Ballot.Time)
 		if err != nil {
 			return nil, err
 		}
@@ -168,19 +168,19 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 // help a second majority to decide otherwise. A lost commit does no harm, because the next round finds the accepted change again. The
 // exception is a commit that a later round repeats, because that round is about to overwrite the accepted change.
 func (a *acceptor) mustSync(v messaging.Verb, q *paxos.Request) bool {
-	t := a.r.opts.Table(q.Table)
-	if !a.r.opts.SyncVotes || t == nil || v == messaging.PaxosCommit && q.Electorate != paxos.Repeated {
+	t := a.r.cluster.Table(q.Table)
+	if !a.r.opts.SyncConditionalWrites || t == nil || v == messaging.PaxosCommit && q.Electorate != paxos.Repeated {
 		return false
 	}
-	p := a.r.opts.Placement(t)
-	return p != nil && len(p.Writers(a.r.opts.Token(q.Key))) > 1
+	p := a.r.cluster.Placement(t)
+	return p != nil && len(p.Writers(a.r.token(q.Key))) > 1
 }
 
 // checkProposal returns an error if a proposal has a new change that the replica could not apply now. It never refuses an earlier change
 // that another proposer is finishing, because that change may be decided already. Such a change is recognized by its timestamps, which
 // come from an earlier ballot.
 func (a *acceptor) checkProposal(q *paxos.Request) error {
-	t := a.r.opts.Table(q.Table)
+	t := a.r.cluster.Table(q.Table)
 	if t == nil || len(q.Change) == 0 {
 		return nil
 	}
@@ -198,7 +198,7 @@ func (a *acceptor) checkProposal(q *paxos.Request) error {
 // leftByTransactions returns a timestamp that the ballot of a conditional write must exceed, or 0. If the table used to be transactional,
 // transactions may have left cells with timestamps in the future. Those cells would hide a conditional write that was reported as applied.
 func (r *Replica) leftByTransactions(t *schema.Table, key []byte, ballot int64) (int64, error) {
-	if t == nil || t.Transactional() || r.opts.HasTransactions == nil || !r.opts.HasTransactions() {
+	if t == nil || t.Transactional() || !r.cluster.HasTransactions() {
 		return 0, nil
 	}
 	return r.voter.Left(t, key, ballot)
@@ -209,14 +209,14 @@ func (r *Replica) leftByTransactions(t *schema.Table, key []byte, ballot int64) 
 func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error {
 	a := r.acceptor
 	defer r.engine.LockPartition(a.table, key)()
-	now := r.opts.Micros()
+	now := r.clock.Timestamp()
 	left, err := r.leftByTransactions(t, key, now)
 	if err != nil {
 		return err
 	}
 	// This write gets a timestamp in the future, so later writes of this node might get lower ones. From now on, store Paxos state,
 	// because only stored ballots can keep those writes in order.
-	if left >= now || now > r.opts.Now().Add(jumped).UnixMicro() {
+	if left >= now || now > r.clock.Trusted().Add(jumped).UnixMicro() {
 		a.asked.Store(true)
 	}
 	if a.asked.Load() {
@@ -252,7 +252,7 @@ func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(b
 			return err
 		}
 	}
-	b := paxos.Ballot{Time: max(a.r.opts.Micros(), s.Promised.Time+1, s.Committed.Time+1, limits.floor+1, floor+1), Node: [8]byte(a.r.opts.Host[8:])}
+	b := paxos.Ballot{Time: max(a.r.clock.Timestamp(), s.Promised.Time+1, s.Committed.Time+1, limits.floor+1, floor+1), Node: [8]byte(a.r.self.ID[8:])}
 	ms, err := decide(b.Time)
 	if err != nil || len(ms) == 0 {
 		return err
@@ -270,14 +270,14 @@ func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(b
 // This method reports whether the proposer and this replica agree on the partition's voters. Source:
 // org.apache.cassandra.service.paxos.PaxosPrepare, ELECTORATE_MISMATCH.
 func (a *acceptor) elects(q *paxos.Request) bool {
-	t := a.r.opts.Table(q.Table)
+	t := a.r.cluster.Table(q.Table)
 	if t == nil {
 		return false
 	}
-	// While data move, a proposer may use the old or the new replicas, so both are accepted. The epoch check (Peers.Fence) refuses
+	// While data move, a proposer may use the old or the new replicas, so both are accepted. The epoch check (Cluster.Fence) refuses
 	// proposers that are too far behind.
-	for p := a.r.opts.Placement(t); p != nil; p = p.Other() {
-		replicas, dc := p.Replicas(a.r.opts.Token(q.Key)), a.r.opts.DC
+	for p := a.r.cluster.Placement(t); p != nil; p = p.Other() {
+		replicas, dc := p.Replicas(a.r.token(q.Key)), a.r.self.DC
 		for _, serial := range [...]cql.Consistency{cql.Serial, cql.LocalSerial} {
 			if q.Electorate == paxos.ElectorateOf(t, ring.Elect(replicas, serial, dc).ID) {
 				return true
@@ -291,7 +291,7 @@ func (a *acceptor) elects(q *paxos.Request) bool {
 func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version int64, err error) {
 	at := row.Bound{Values: [][]byte{table[:]}, Inclusive: true}
 	it, err := a.r.engine.Read(context.Background(), &request.Read{
-		Table: a.table, Keys: [][]byte{key}, Slices: []row.Slice{{Start: at, End: at}}, Now: a.r.opts.Now().Unix(),
+		Table: a.table, Keys: [][]byte{key}, Slices: []row.Slice{{Start: at, End: at}}, Now: a.r.clock.Trusted().Unix(),
 	})
 	if err != nil {
 		return nil, 0, err
@@ -301,7 +301,7 @@ func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version 
 	if it.NextPartition() {
 		if x := it.NextRow(); x != nil {
 			s, version = a.stateOf(x.Clone())
-			dropTruncated(s, version, a.r.opts.TruncatedAt(table))
+			dropTruncated(s, version, a.r.events.EmptiedAt(table))
 			if len(s.Update) > 0 && version >= leastCount {
 				a.dropPurged(table, key, s, a.timeOf(a.committedAt(x, s, version)))
 				// The ballot came from a clock that was ahead, and an older version stored it without recording when. The real age of the
@@ -349,9 +349,9 @@ func (a *acceptor) committedAt(x *row.Row, s *paxos.State, version int64) int64 
 // save returns the mutation that stores the Paxos state s. The mutation's timestamp is the node's monotonic counter, but at least
 // "version". The parameter "committed" is true if s has a new commit.
 func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version int64, committed bool) request.Mutation {
-	version = max(version, a.r.opts.Count())
+	version = max(version, a.r.clock.Count())
 	var b request.Builder
-	b.Reset(a.table, key, a.r.opts.Token(key))
+	b.Reset(a.table, key, a.r.token(key))
 	b.Row([][]byte{table[:]})
 	set := func(id schema.ColumnID, v []byte) {
 		b.Cell(row.Cell{Column: id, Value: append([]byte{}, v...), Timestamp: version, Local: row.NoLocal})

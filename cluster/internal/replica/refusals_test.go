@@ -488,7 +488,7 @@ func TestViewUpdateOfPeer(t *testing.T) {
 		b.Cell(row.Cell{Column: d.docs.ByName["x"].ID, Value: make([]byte, deskSegment), Timestamp: 1, Local: row.NoLocal})
 		record := request.EncodeMutations(nil, []request.Mutation{b.Mutation()})
 		if err := d.await(func(done func(error)) {
-			d.nodes[0].replica.opts.Send(d.nodes[1].self, d.docs.Views[0].ID, record, done)
+			d.nodes[0].replica.sendViewUpdates(d.nodes[1].self, d.docs.Views[0].ID, record, done)
 		}); err != nil {
 			t.Error(err)
 		}

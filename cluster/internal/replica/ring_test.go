@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"math"
 	"net/netip"
@@ -17,8 +16,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/hint"
+	"github.com/helenusdb/helenus/cluster/internal/clock"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
-	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/internal/transaction"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
@@ -58,7 +57,7 @@ type testRing struct {
 	hintless   bool // nodes keep no hints
 	olderPeers bool // coordinators take the others for an earlier version
 	tombstones reading.TombstoneLimits
-	// getsSick says that the faults of this run include sick nodes. syncVotes is Options.SyncVotes.
+	// getsSick says that the faults of this run include sick nodes. syncVotes is Options.SyncConditionalWrites.
 	getsSick, syncVotes bool
 	// sent, unless nil, is told of each request of a coordinator.
 	sent func(to netip.AddrPort, m messaging.Message)
@@ -77,6 +76,8 @@ type node struct {
 	coord   *coordinator.Coordinator
 	replica *Replica
 	runner  *transaction.Runner
+	clock   *clock.Clock
+	hints   *hint.Keeper
 	// member is nil in a ring that does not change.
 	member     *member
 	purgeLimit func(*schema.Table) (int64, bool)
@@ -204,27 +205,9 @@ func (n *node) start() {
 	}
 	n.engine = e
 	n.life, n.end = context.WithCancel(context.Background())
-	micros := int64(0)
-	clock := func() int64 {
-		micros = max(micros+1, n.host.Now().UnixMicro())
-		return micros
-	}
-	placement := func(*schema.Table) *ring.Placement { return n.placement() }
-	newID := func() schema.UUID {
-		return schema.UUID(uuidOf(paxos.Ballot{Time: clock(), Node: [8]byte(n.self.ID[8:])}))
-	}
-	r := New(Options{
-		Engine: e, Host: n.self.ID, Micros: clock, Count: clock, Now: n.host.Now, Token: token.Murmur3{}.Token, Table: n.tableOf, Placement: placement, DC: n.self.DC,
-		Transactions: n.voterOptions(), HasTransactions: func() bool { return n.ring.lists != nil }, SyncVotes: n.ring.syncVotes,
-		NewID: newID, Alive: n.Alive, Send: func(to *ring.Node, _ schema.UUID, record []byte, done func(error)) {
-			m := messaging.Message{Verb: messaging.Write, Body: record, Timeout: n.coord.Timeouts().Write}
-			n.host.Call(to.Internode, m, func(_ []byte, err error) { done(err) })
-		},
-	})
-	n.replica = r
-	r.Serve(Peers{
+	n.assemble()
+	n.replica.Serve(Peers{
 		Net: n.host, Spawn: func(f func()) { f() },
-		Fence: n.fence,
 		Await: func(epoch uint64, deadline time.Time, then func()) {
 			if n.member != nil {
 				n.member.await(epoch, deadline, then)
@@ -234,22 +217,6 @@ func (n *node) start() {
 			then()
 		},
 		Context: func(time.Time) (context.Context, context.CancelFunc) { return context.WithCancel(context.Background()) },
-	})
-	env := HintEnv{Env: n.host, Count: clock, Node: func() (*Replica, *coordinator.Coordinator) { return r, n.coord }}
-	k, err := hint.New(env, hint.Options{
-		FS: n.host.FS(), Dir: "hints", Log: slog.New(slog.DiscardHandler), Find: func(id schema.UUID) (netip.AddrPort, bool, bool) {
-			x := n.ring.nodes[slices.IndexFunc(n.ring.nodes, func(x *node) bool { return x.self.ID == id })]
-			return x.host.Addr(), n.Alive(x.self), true
-		},
-	})
-	if err != nil {
-		n.ring.t.Fatal(err)
-	}
-	k.Start()
-	n.coord = coordinator.New(coordinator.Options{
-		Hints: keeper{k, n.ring}, Self: n.self, Replica: r, Net: n, Clock: n.host, Token: token.Murmur3{}.Token, Micros: clock, Random: n.host.Rand().Int64N,
-		Table: n.tableOf, Placement: placement, NewID: newID, Fence: n.fence, MaxMessage: n.ring.maxMessage, Health: n, VotesSync: n.ring.syncVotes,
-		Held: func(t *schema.Table) request.Held { return storage.HeldBy(e, t.ID) }, PeerLacksPaxosRead: func() bool { return n.ring.olderPeers },
 	})
 	n.coord.Serve(n.host, func(f func()) { f() })
 	n.startRunner()
@@ -261,14 +228,6 @@ func (n *node) start() {
 		n.host.AfterFunc(coordinator.ReplayEvery, replay)
 	}
 	n.host.AfterFunc(coordinator.ReplayEvery, replay)
-}
-
-// fence returns the oldest epoch that a data request may carry.
-func (n *node) fence() uint64 {
-	if n.member == nil {
-		return 0
-	}
-	return n.member.mover.Fence(n.member.machine.State())
 }
 
 // placement returns the placement that the node knows.
@@ -311,12 +270,13 @@ func (k keeper) Keep(n *ring.Node, ms []byte, made time.Time) bool {
 // The tables of the keyspace system that replicas write.
 var (
 	paxosTable = schema.NewSnapshot(system.Keyspaces()...).Table("system", "paxos")
+	localTable = schema.NewSnapshot(system.Keyspaces()...).Table("system", "local")
 	batchTable = schema.NewSnapshot(system.Keyspaces()...).Table("system", "batches")
 )
 
 func (r *testRing) tables() map[schema.UUID]*schema.Table {
 	all := map[schema.UUID]*schema.Table{}
-	for _, t := range slices.Concat([]*schema.Table{r.table, r.deletions, r.counters, r.viewed, r.viewed.Views[0], paxosTable, batchTable}, r.lists, r.more) {
+	for _, t := range slices.Concat([]*schema.Table{r.table, r.deletions, r.counters, r.viewed, r.viewed.Views[0], paxosTable, batchTable, localTable}, r.lists, r.more) {
 		all[t.ID] = t
 	}
 	return all

@@ -23,9 +23,6 @@ type Network interface {
 // Peers connects the replica to other nodes.
 type Peers struct {
 	Net Network
-	// Fence returns the oldest epoch that a request may carry. Older requests were routed by an outdated placement. Nil
-	// means 0.
-	Fence func() uint64
 	// Await runs the callback "then" as soon as this node's metadata have reached the given epoch. The callback never runs if the deadline
 	// passes first.
 	Await func(epoch uint64, deadline time.Time, then func())
@@ -41,8 +38,8 @@ type readContext = func(*messaging.Request, *request.Read) (context.Context, con
 
 // This method returns an error if a request's epoch is outdated. Handlers call it both before and after their work. During the work, a
 // stream may have copied the data to a new replica, or a cleanup may have removed rows.
-func (p *Peers) current(q *messaging.Request) error {
-	if q.Epoch < p.Fence() {
+func (r *Replica) current(q *messaging.Request) error {
+	if q.Epoch < r.cluster.Fence() {
 		return coordinator.ErrOutdated
 	}
 	return nil
@@ -50,22 +47,19 @@ func (p *Peers) current(q *messaging.Request) error {
 
 // Serve answers the requests of other nodes.
 func (r *Replica) Serve(p Peers) {
-	if p.Fence == nil {
-		p.Fence = func() uint64 { return 0 }
-	}
 	handle := func(v messaging.Verb, f func(q *messaging.Request) ([]byte, error)) {
 		p.Net.Handle(v, func(q *messaging.Request, reply func([]byte, error)) {
 			if reply == nil {
 				reply = func([]byte, error) {}
 			}
 			p.Await(q.Epoch, q.Deadline, func() {
-				if err := p.current(q); err != nil {
+				if err := r.current(q); err != nil {
 					reply(nil, err)
 					return
 				}
 				p.Spawn(func() {
 					b, err := f(q)
-					reply(b, cmp.Or(err, p.current(q)))
+					reply(b, cmp.Or(err, r.current(q)))
 				})
 			})
 		})
@@ -97,7 +91,7 @@ func (r *Replica) Serve(p Peers) {
 		if len(body) == 0 {
 			return nil, errEmpty
 		}
-		rd, err := request.DecodeRead(body[1:], r.opts.Table)
+		rd, err := request.DecodeRead(body[1:], r.cluster.Table)
 		switch {
 		case err != nil:
 			return nil, err
@@ -116,12 +110,12 @@ func (r *Replica) Serve(p Peers) {
 	handle(messaging.Compare, func(q *messaging.Request) ([]byte, error) {
 		ctx, cancel := p.Context(q.Deadline)
 		defer cancel()
-		return coordinator.Compare(ctx, r, q.Body, r.opts.Table)
+		return coordinator.Compare(ctx, r, q.Body, r.cluster.Table)
 	})
 	handle(messaging.Survey, func(q *messaging.Request) ([]byte, error) {
 		ctx, cancel := p.Context(q.Deadline)
 		defer cancel()
-		return coordinator.Survey(ctx, r, q.Body, r.opts.Table, func() time.Time { return time.UnixMicro(r.opts.Count()) })
+		return coordinator.Survey(ctx, r, q.Body, r.cluster.Table, func() time.Time { return time.UnixMicro(r.clock.Count()) })
 	})
 	for _, v := range [...]messaging.Verb{messaging.PaxosPrepare, messaging.PaxosRead, messaging.PaxosPropose, messaging.PaxosCommit} {
 		handle(v, func(q *messaging.Request) ([]byte, error) {
@@ -151,7 +145,7 @@ func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 			reply = func([]byte, error) {}
 		}
 		p.Await(q.Epoch, q.Deadline, func() {
-			if err := p.current(q); err != nil {
+			if err := r.current(q); err != nil {
 				reply(nil, err)
 				return
 			}
@@ -161,11 +155,11 @@ func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 				return
 			}
 			if r.engine.Pressed() || r.engine.HasViews() || q.Note != nil || r.engine.Notices().ReadsFirst(ms) {
-				p.Spawn(func() { reply(nil, cmp.Or(r.write(q, ms, kind), p.current(q))) })
+				p.Spawn(func() { reply(nil, cmp.Or(r.write(q, ms, kind), r.current(q))) })
 				return
 			}
 			commit, err := r.begin(ms, kind)
-			if err = cmp.Or(err, p.current(q)); err != nil || commit.Done() {
+			if err = cmp.Or(err, r.current(q)); err != nil || commit.Done() {
 				reply(nil, err)
 				return
 			}
@@ -211,7 +205,7 @@ func (r *Replica) noting(q *messaging.Request) coordinator.Replica {
 
 // decode reads mutations that a peer sent.
 func (r *Replica) decode(b []byte) ([]request.Mutation, error) {
-	ms, err := request.DecodeMutations(b, r.opts.Table)
+	ms, err := request.DecodeMutations(b, r.cluster.Table)
 	if err != nil {
 		return nil, err
 	}

@@ -6,11 +6,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -19,22 +17,13 @@ import (
 // peer of an earlier version: both are
 // remembered, and only the younger one is written.
 func TestCommitAfterTruncation(t *testing.T) {
-	table := testTable(1, types.TInt)
-	tables := map[schema.UUID]*schema.Table{table.ID: table, paxosTable.ID: paxosTable, batchTable.ID: batchTable}
-	e, err := storage.Open("", storage.Options{})
-	if err == nil {
-		_, err = e.Replay(schema.SnapshotOf(table, paxosTable, batchTable))
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = e.Close() }()
-	truncated := time.Now().UnixMilli()
-	r := New(Options{
-		Engine: e, Micros: time.Now().UnixMicro, Count: func() int64 { return time.Now().UnixMicro() + 1000 },
-		Now: time.Now, Token: token.Murmur3{}.Token, Table: func(id schema.UUID) *schema.Table { return tables[id] },
-		TruncatedAt: func(schema.UUID) int64 { return truncated }, PeerRoundsOutlastTruncate: func() bool { return true },
-	})
+	nodes := newRing(t, 1, 1, 1)
+	defer nodes.close()
+	nodes.olderPeers = true
+	r, table := nodes.nodes[0].replica, nodes.table
+	truncated := r.events.Mark()
+	nodes.nodes[0].must(r.events.Note(tableevents.Truncated, truncated, table.ID))
+	nodes.world.Run(time.Second)
 	for i, v := range []struct {
 		at      int64 // ms relative to the truncation
 		written bool

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -25,7 +26,7 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 	}
 	var parcels []parcel
 	send := func(to *ring.Node, m request.Mutation) {
-		if to.ID == r.opts.Host {
+		if to.ID == r.self.ID {
 			here = append(here, m)
 			return
 		}
@@ -42,7 +43,7 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 	}
 	spread, complete := r.spreadRemovals(base, changes)
 	if !complete {
-		here = append(here, r.batch(r.opts.NewID(), request.EncodeMutations(nil, changes)))
+		here = append(here, r.batch(r.env.NewID(), request.EncodeMutations(nil, changes)))
 	}
 	if len(parcels) == 0 {
 		return here, spread
@@ -50,12 +51,12 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 	ids, records := make([]schema.UUID, len(parcels)), make([][]byte, len(parcels))
 	views := make([]schema.UUID, len(parcels))
 	for i, p := range parcels {
-		ids[i], views[i], records[i] = r.opts.NewID(), p.changes[0].Table.ID, request.EncodeMutations(nil, p.changes)
+		ids[i], views[i], records[i] = r.env.NewID(), p.changes[0].Table.ID, request.EncodeMutations(nil, p.changes)
 		here = append(here, r.batch(ids[i], records[i]))
 	}
 	return here, func() {
 		for i, p := range parcels {
-			r.opts.Send(p.to, views[i], records[i], func(err error) {
+			r.sendViewUpdates(p.to, views[i], records[i], func(err error) {
 				if err == nil {
 					_ = r.DropBatch(ids[i]) // on failure the batch is replayed, which is harmless
 				}
@@ -65,6 +66,27 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 			spread()
 		}
 	}
+}
+
+// sendViewUpdates delivers view updates, encoded by request.EncodeMutations, to another replica. The id names one of the updated views.
+// During a TRUNCATE it sends nothing, and the updates stay in the batch log. When the batch log is replayed later, the node can tell
+// whether the updates are older than the truncation.
+func (r *Replica) sendViewUpdates(to *ring.Node, view schema.UUID, record []byte, done func(error)) {
+	flying := r.coord.Depart()
+	end := func(_ []byte, err error) {
+		if flying.Add(-1); err != nil {
+			// The callback may store a batch, and the goroutine that reports timeouts must not wait for the disk.
+			r.env.Go(func() { done(err) })
+			return
+		}
+		done(nil)
+	}
+	if r.coord.Truncating(view) {
+		end(nil, messaging.ErrUnreachable)
+		return
+	}
+	m := messaging.Message{Verb: messaging.Write, To: to.ID, Body: record, Timeout: r.coord.Timeouts().Write}
+	r.coord.Network().Call(to.Internode, m, end)
 }
 
 // spreadRemovals returns a function that also sends view updates to the other live view replicas of this data center. It returns nil if no
@@ -80,7 +102,7 @@ func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) (
 	var nodes []*ring.Node
 	var records [][]request.Mutation
 	for _, m := range changes {
-		p := r.opts.Placement(m.Table)
+		p := r.cluster.Placement(m.Table)
 		if p == nil || p.Other() != nil {
 			continue
 		}
@@ -89,7 +111,7 @@ func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) (
 			if partners == nil || ring.Has(partners, n.ID) {
 				continue
 			}
-			if !r.opts.Alive(n) {
+			if !r.alive(n) {
 				complete = false
 				continue
 			}
@@ -104,14 +126,14 @@ func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) (
 		return nil, complete
 	}
 	// A batch gets the time of the write, so that a TRUNCATE during the wait for the answer makes it obsolete.
-	made, at := time.UnixMicro(r.opts.Count()), r.opts.Now()
+	made, at := time.UnixMicro(r.clock.Count()), r.clock.Trusted()
 	return func() {
 		for i, n := range nodes {
 			record := request.EncodeMutations(nil, records[i])
-			r.opts.Send(n, records[i][0].Table.ID, record, func(err error) {
+			r.sendViewUpdates(n, records[i][0].Table.ID, record, func(err error) {
 				if err != nil && complete {
 					// If this fails too, a repair of the view removes the row.
-					_ = r.Apply([]request.Mutation{r.batchRow(coordinator.KeptBatch{ID: r.opts.NewID(), Made: made, At: at, Record: record})})
+					_ = r.Apply([]request.Mutation{r.batchRow(coordinator.KeptBatch{ID: r.env.NewID(), Made: made, At: at, Record: record})})
 				}
 			})
 		}
@@ -134,20 +156,20 @@ func removesRow(m request.Mutation) (removes bool) {
 // This method returns those replicas of a token that take part in the pairing of base replicas with view replicas. With
 // NetworkTopologyStrategy, these are the replicas in this data center. With other strategies, all replicas take part.
 func (r *Replica) near(p *ring.Placement, of token.Token) []*ring.Node {
-	return sliceutil.Filter(p.Replicas(of), func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC })
+	return sliceutil.Filter(p.Replicas(of), func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.self.DC })
 }
 
 // This method returns the view replicas to which this node sends a view update. While data move, nodes may disagree on how base replicas
 // and view replicas are paired. During a move, each base replica that has the old rows therefore sends to all view replicas. So does a
 // former base replica that still owes its rows, because no other node may have the old row.
 func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node {
-	switch p := r.opts.Placement(view); {
+	switch p := r.cluster.Placement(view); {
 	case p == nil:
-	case r.opts.Owes != nil && !ring.Has(p.Writers(base), r.opts.Host) && r.opts.Owes(view.Keyspace):
+	case !ring.Has(p.Writers(base), r.self.ID) && r.cluster.Owes(view.Keyspace):
 		return p.Writers(of)
 	case p.Other() == nil:
 		return r.partners(p, base, of)
-	case ring.Has(p.Complete(base), r.opts.Host):
+	case ring.Has(p.Complete(base), r.self.ID):
 		return p.Writers(of)
 	}
 	return nil
@@ -161,7 +183,7 @@ func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node
 // with the old row. If this node updated only its own partner, a read at QUORUM could still see the old view row.
 func (r *Replica) partners(p *ring.Placement, base, of token.Token) (out []*ring.Node) {
 	bases, views := r.near(p, base), r.near(p, of)
-	if !ring.Has(bases, r.opts.Host) {
+	if !ring.Has(bases, r.self.ID) {
 		return nil
 	}
 	free := sliceutil.Filter(views, func(n *ring.Node) bool { return !ring.Has(bases, n.ID) })
@@ -173,7 +195,7 @@ func (r *Replica) partners(p *ring.Placement, base, of token.Token) (out []*ring
 			}
 			partner, free = free[0], free[1:]
 		}
-		if n.ID == r.opts.Host || !r.opts.Alive(n) && r.opts.Alive(partner) {
+		if n.ID == r.self.ID || !r.alive(n) && r.alive(partner) {
 			out = append(out, partner)
 		}
 	}

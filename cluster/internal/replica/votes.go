@@ -19,14 +19,15 @@ import (
 // Voter returns the transaction voter of this replica.
 func (r *Replica) Voter() *transaction.Voter { return r.voter }
 
-// newVoter returns the transaction voter of a replica. It completes Options.Transactions with the replica's own options.
+// newVoter returns the transaction voter of a replica.
 func newVoter(r *Replica) *transaction.Voter {
-	o, t := &r.opts, r.opts.Transactions
-	t.Self, t.Engine, t.DC, t.Replica, t.Gaps, t.Stuck, t.Refusal = o.Host, o.Engine, o.DC, r, o.Gaps, o.Stuck, r.refusal
-	t.Apply = func(ms []request.Mutation) (storage.Commit, error) { return r.applyDecided(stuck.Transaction, ms) }
-	t.ApplyNew = r.apply
-	t.Micros, t.Count, t.Now, t.Token, t.Table, t.Placement, t.TruncatedAt = o.Micros, o.Count, o.Now, o.Token, o.Table, o.Placement, o.TruncatedAt
-	return transaction.NewVoter(t)
+	return transaction.NewVoter(transaction.Options{
+		Self: r.self.ID, DC: r.self.DC, Engine: r.engine, Replica: r, Gaps: r.gaps, Stuck: r.stuck, Refusal: r.refusal, ApplyNew: r.apply,
+		Apply: func(ms []request.Mutation) (storage.Commit, error) { return r.applyDecided(stuck.Transaction, ms) },
+		Clock: r.env, Spawn: r.env.Spawn, Land: r.env.Land, Keep: r.opts.KeepVotes,
+		Micros: r.clock.Timestamp, Count: r.clock.Count, Now: r.clock.Trusted, Token: r.token, TruncatedAt: r.events.EmptiedAt,
+		Table: r.cluster.Table, Placement: r.cluster.Placement, Nodes: r.cluster.Nodes, Epoch: r.cluster.Epoch, Fence: r.cluster.Fence,
+	})
 }
 
 func (r *Replica) serveVotes(p Peers) {
@@ -39,7 +40,7 @@ func (r *Replica) serveVotes(p Peers) {
 
 // inheritVotes copies another node's transaction state for some ranges of a keyspace to this node.
 func (r *Replica) inheritVotes(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges, kind byte) error {
-	if r.opts.HasTransactions == nil || !r.opts.HasTransactions() {
+	if !r.cluster.HasTransactions() {
 		return nil
 	}
 	truncated := c.TruncationGuard()
@@ -55,7 +56,7 @@ func (r *Replica) inheritVotes(ctx context.Context, c *coordinator.Coordinator, 
 				continue
 			}
 			if truncatedAt == nil {
-				if truncatedAt, err = r.opts.TruncatedOn(ctx, from); err != nil {
+				if truncatedAt, err = r.truncatedOn(ctx, from); err != nil {
 					return err
 				}
 			}

@@ -14,7 +14,6 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
 	"github.com/helenusdb/helenus/cluster/internal/clock"
-	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/longlock"
@@ -22,6 +21,10 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
+
+// PaxosKept is the least time for which the Paxos state of a partition stays on disk. Ballots that are older than this are refused, so
+// removing the state breaks no promise. Source: SystemKeyspace.legacyPaxosTtlSec.
+const PaxosKept = 3 * time.Hour
 
 // Log holds the table events that one node knows of. Set its exported fields before calling Load. It is safe for concurrent use.
 type Log struct {
@@ -274,9 +277,9 @@ func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Dur
 // may have been purged. The parameter "shared" is true if the token has more than one replica.
 func (g *Log) Purged(t *schema.Table, at token.Token, shared bool) int64 {
 	now, grace := g.Clock.Trusted(), time.Duration(t.Options.GCGraceSeconds)*time.Second
-	before := g.repairedBefore(t, g.repairs.At(t.ID, at), replica.PaxosKept)
+	before := g.repairedBefore(t, g.repairs.At(t.ID, at), PaxosKept)
 	if !shared {
-		before = max(before, now.Add(-replica.PaxosKept).Unix())
+		before = max(before, now.Add(-PaxosKept).Unix())
 	}
 	return min(before, now.Add(-grace).Unix())
 }

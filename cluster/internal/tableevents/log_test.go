@@ -9,7 +9,6 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
 	"github.com/helenusdb/helenus/cluster/internal/clock"
-	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -115,7 +114,7 @@ func TestPurged(t *testing.T) {
 	expect("a repaired token", g.Purged(table, inside, true), repairedAt.Add(-slack))
 	expect("a token that was never repaired", g.Purged(table, outside, true), never)
 	expect("a token with one replica", g.Purged(table, outside, false), today.Add(-grace))
-	expect("a table without grace", g.Purged(graceless, outside, true), today.Add(-replica.PaxosKept))
+	expect("a table without grace", g.Purged(graceless, outside, true), today.Add(-PaxosKept))
 	expect("anywhere", g.PurgedAnywhere(table), repairedAt.Add(-slack))
 
 	must(t, g.Learn(withRepair(t, repairedAt.Add(day))))
