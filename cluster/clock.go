@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/netip"
@@ -134,20 +135,10 @@ func (n *core) countOn(ctx context.Context, x *ring.Node) (int64, error) {
 	if x.ID == n.self.ID {
 		return n.clock.Count(), nil
 	}
-	var answer []byte
-	ended := make(chan error, 1)
-	n.net.Call(x.Internode, messaging.Message{Verb: messaging.ReadClock, To: x.ID, Timeout: n.coord.Timeouts().Misc}, func(b []byte, err error) {
-		answer = b
-		ended <- err
-	})
-	select {
-	case <-ctx.Done():
-		return 0, ctx.Err()
-	case err := <-ended:
-		if err != nil && !messaging.IsUnserved(err) {
-			return 0, &coordinator.ReplicaError{Node: x, Err: err}
-		}
-		count, _ := clock.CountIn(answer)
-		return count, nil
+	answer, err := callPeer(ctx, n.net, x, messaging.Message{Verb: messaging.ReadClock, Timeout: n.coord.Timeouts().Misc})
+	if err != nil && !messaging.IsUnserved(err) {
+		return 0, cmp.Or[error](ctx.Err(), &coordinator.ReplicaError{Node: x, Err: err})
 	}
+	count, _ := clock.CountIn(answer)
+	return count, nil
 }

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -140,6 +142,13 @@ func (n *core) snapshotOptions(ttl time.Duration) snapshot.Options {
 		o.Expires = o.Now.Add(ttl)
 	}
 	return o
+}
+
+// keepSnapshot takes a snapshot of tables from which the node is about to remove rows. The tag is a unique time between the prefix and the
+// suffix. The snapshot never expires if ttl is 0.
+func (n *core) keepSnapshot(ctx context.Context, prefix, suffix string, ttl time.Duration, tables ...*schema.Table) (tag string, err error) {
+	tag = fmt.Sprintf("%s%d%s", prefix, n.engine.Snapshots().Stamp(time.Now()), suffix)
+	return tag, n.engine.Snapshots().Take(ctx, tag, n.snapshotOptions(ttl), ids(tables)...)
 }
 
 // rowOf builds the mutation for one row. It supports only the column types of the repair history. ttl is in seconds; 0

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/netip"
 	"slices"
 	"time"
@@ -44,8 +43,7 @@ func (mb *membership) owes(keyspace string) bool {
 
 // snapshotForGood implements mover.Data.Snapshot.
 func (mb *membership) snapshotForGood(ctx context.Context, prefix string, tables []*schema.Table) (tag string, err error) {
-	tag = fmt.Sprintf("%s-%d", prefix, mb.engine.Snapshots().Stamp(time.Now()))
-	return tag, mb.engine.Snapshots().Take(ctx, tag, mb.snapshotOptions(0), ids(tables)...)
+	return mb.keepSnapshot(ctx, prefix+"-", "", 0, tables...)
 }
 
 // debtCluster implements handover.Cluster.

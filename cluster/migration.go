@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -81,13 +80,7 @@ func (p MigrationPort) Call(to *ring.Node, body []byte, timeout time.Duration) (
 	if !p.n.alive(to) {
 		return nil, errors.New("it is down")
 	}
-	done := make(chan struct{})
-	p.n.net.Call(to.Internode, messaging.Message{Verb: messaging.Migration, Body: body, Timeout: timeout}, func(b []byte, e error) {
-		answer, err = bytes.Clone(b), e
-		close(done)
-	})
-	<-done
-	return answer, err
+	return callPeer(context.Background(), p.n.net, to, messaging.Message{Verb: messaging.Migration, Body: body, Timeout: timeout})
 }
 
 // Stored reads from all replicas and returns the merged partitions, including their tombstones.

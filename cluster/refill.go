@@ -74,10 +74,10 @@ func (rf *refillService) awaitRefill(ctx context.Context) {
 
 // snapshot implements refill.Options.Snapshot.
 func (rf *refillService) snapshot(ctx context.Context, t *schema.Table) error {
-	tag := fmt.Sprintf("%s%d-%s", refill.SnapshotPrefix, rf.engine.Snapshots().Stamp(time.Now()), t.Name)
+	tag, err := rf.keepSnapshot(ctx, refill.SnapshotPrefix, "-"+t.Name, rf.opts.Snapshots.AutoTTL, t)
 	rf.opts.Log.Warn("This node has old rows that the other replicas lack, and may have deleted and purged. It moves them into a snapshot",
 		slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
-	return rf.engine.Snapshots().Take(ctx, tag, rf.snapshotOptions(rf.opts.Snapshots.AutoTTL), t.ID)
+	return err
 }
 
 // closeRegained must be called before the node serves requests by a metadata state. A node that becomes the replica of its doubtful rows

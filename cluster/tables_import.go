@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/foreign"
@@ -131,9 +130,9 @@ func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 	})
 	if found {
 		// The snapshot does not depend on auto_snapshot, because nobody has asked for this removal, and the import has moved its files.
-		tag := fmt.Sprintf("imported-%d-%s", ops.engine.Snapshots().Stamp(time.Now()), t.Name)
-		log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
-		if err = ops.engine.Snapshots().Take(ctx, tag, ops.snapshotOptions(ops.opts.Snapshots.AutoTTL), t.ID); err == nil {
+		var tag string
+		if tag, err = ops.keepSnapshot(ctx, "imported-", "-"+t.Name, ops.opts.Snapshots.AutoTTL, t); err == nil {
+			log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
 			log.Warn("The imported SSTables have rows of which this node is no replica. It removes them; helenus sstable load sends rows to their replicas")
 			err = ops.members.data.Clean(ctx, []*schema.Table{t}, 0)
 		}
