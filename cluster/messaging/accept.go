@@ -104,7 +104,7 @@ func (m *Messenger) greet(nc net.Conn) {
 	// The peer may have been down until now, so reset the backoff for connecting to it.
 	if c.member {
 		c.p.retry()
-		m.watch(c.p.addr)
+		m.watch(c.p.addr, false)
 	} else if m.id.Load().cluster != cluster { // Join ran during the handshake, so this peer wrongly counts as a non-member
 		c.hangUp()
 	}

@@ -80,7 +80,7 @@ func TestTimeout(t *testing.T) {
 func TestLost(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		var told atomic.Int32
-		a := node(t, nil, func(m *Messenger) { m.Watch(func(netip.AddrPort) { told.Add(1) }) })
+		a := node(t, nil, func(m *Messenger) { m.Watch(func(netip.AddrPort, bool) { told.Add(1) }) })
 		begun := make(chan struct{}, 1)
 		deaf := func(m *Messenger) { m.Handle(Read, func(*Request, func([]byte, error)) { begun <- struct{}{} }) }
 		b := node(t, nil, deaf)

@@ -54,7 +54,7 @@ type Messenger struct {
 	log      *slog.Logger
 	handlers [256]Handler
 	epoch    func() uint64
-	watch    func(peer netip.AddrPort)
+	watch    func(peer netip.AddrPort, failed bool)
 	streams  func(from netip.AddrPort, c net.Conn)
 	id       atomic.Pointer[identity]
 	stats    stats
@@ -101,7 +101,7 @@ var (
 func New(o Options) *Messenger {
 	m := &Messenger{
 		rest: rest{ticker: make(chan struct{}, 1), observer: make(chan struct{}, 1)},
-		opts: o, limits: o.Limits.withDefaults(), log: o.Log, epoch: func() uint64 { return 0 }, watch: func(netip.AddrPort) {},
+		opts: o, limits: o.Limits.withDefaults(), log: o.Log, epoch: func() uint64 { return 0 }, watch: func(netip.AddrPort, bool) {},
 		began: time.Now(), stall: stallTime, inbound: map[*inbound]struct{}{},
 	}
 	m.log = cmp.Or(m.log, slog.New(slog.DiscardHandler))
@@ -128,7 +128,7 @@ func (m *Messenger) Epoch(f func() uint64) { m.epoch = f }
 
 // Watch sets a function that is called when a peer connects, or when a connection to it fails or is lost. f runs on
 // many goroutines and must not block. Call Watch before Start.
-func (m *Messenger) Watch(f func(peer netip.AddrPort)) { m.watch = f }
+func (m *Messenger) Watch(f func(peer netip.AddrPort, failed bool)) { m.watch = f }
 
 // clock returns the time since the start in nanoseconds.
 func (m *Messenger) clock() int64 { return int64(time.Since(m.began)) }

@@ -223,7 +223,7 @@ func (p *peer) connect(lane Lane) {
 		calls[i].done(nil, ErrUnreachable)
 	}
 	p.replyBack(answers)
-	p.m.watch(p.addr)
+	p.m.watch(p.addr, true)
 }
 
 // listen reads answers from an outbound connection until it ends.
@@ -298,7 +298,7 @@ func (p *peer) lose(lane Lane, c *link) {
 	for i := range lost {
 		lost[i].done(nil, ErrLost)
 	}
-	p.m.watch(p.addr)
+	p.m.watch(p.addr, true)
 }
 
 // begin registers a call that this node makes to itself, and counts the call's goroutine as running. The returned id is 0 if no answer is

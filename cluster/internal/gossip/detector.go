@@ -160,7 +160,7 @@ var sign = map[bool][]byte{false: {0}, true: {1}}
 
 // This method replies to an echo request. If the sender is marked as down, the request suggests that the sender is back, so this node
 // probes the sender in turn. There is no such probe if both nodes have asked to be treated as down. Each probe would then trigger another
-// one, forever.
+// one, forever. A sender that is marked as up but asks to be treated as down has restarted unnoticed, and is probed too.
 func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	d.mu.Lock()
 	leaving := d.leaving
@@ -168,8 +168,17 @@ func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	if reply != nil {
 		reply(sign[leaving], nil)
 	}
-	if both := leaving && bytes.Equal(r.Body, sign[true]); !both && !d.Alive(r.From) {
+	hidden, up := bytes.Equal(r.Body, sign[true]), d.Alive(r.From)
+	if both := leaving && hidden; up && hidden || !up && !both {
 		d.Suspect(r.From, false)
+	}
+}
+
+// connectionChanged probes a peer whose connection has failed, or that is down and has connected. A new connection from a peer that is up
+// needs no probe. Peers replace their connections on a slow link, where a probe would mark them as down although requests still succeed.
+func (d *Detector) connectionChanged(peer netip.AddrPort, failed bool) {
+	if failed || !d.Alive(peer) {
+		d.Suspect(peer, false)
 	}
 }
 

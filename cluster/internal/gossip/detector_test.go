@@ -164,6 +164,20 @@ func TestPatience(t *testing.T) {
 	r.within(10*time.Second, "its time is over", func() bool { return r.sees(0, 0) })
 }
 
+// TestNewConnection checks that a peer which is up gets a probe when it has restarted, but not when it merely connects again.
+func TestNewConnection(t *testing.T) {
+	r := newRing(t, 1, 2)
+	r.within(time.Second, "they see each other", func() bool { return r.sees(0, 0, 1) && r.sees(1, 0, 1) })
+	r.Run(100 * time.Millisecond)
+	d := r.detectors[0]
+	if d.connectionChanged(r.addrs[1], false); d.circuits.find(r.addrs[1]).asked {
+		t.Error("a new connection draws a probe")
+	}
+	r.detectors[1].leaving = true
+	r.detectors[1].Suspect(r.addrs[0], false)
+	r.within(100*time.Millisecond, "a starting node is down", func() bool { return r.sees(0, 0) })
+}
+
 // TestFalseAlarms checks that a network that loses some messages, and delays all, brings nobody down.
 func TestFalseAlarms(t *testing.T) {
 	for seed := range uint64(20) {

@@ -76,7 +76,7 @@ func New(m *messaging.Messenger, o Options) *Service {
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 	})
 	s.states.tell = s.detector.tell // share one queue, so that all events are ordered
-	m.Watch(func(peer netip.AddrPort) { s.detector.Suspect(peer, false) })
+	m.Watch(s.detector.connectionChanged)
 	return s
 }
 
