@@ -39,7 +39,7 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/awskeys":     "",
 
 	"cmd/helenus/internal/kafka":      "cluster/feed cluster/feed/envelope cluster/instance/sinks cluster/metadata cql/token cmd/helenus/internal/awskeys",
-	"cmd/helenus/internal/management": "cluster cluster/admin cluster/ring cql cql/certs storage/vfs",
+	"cmd/helenus/internal/management": "cluster cluster/admin cluster/metadata cluster/ring cql cql/certs storage/vfs",
 	"cmd/helenus/internal/cqlsh": "cmd/helenus/internal/cqlsh/csvcopy cql cql/certs cql/client cql/client/display cql/client/remote cql/client/script " +
 		"internal/textfile cql/types cql/wire parser/complete",
 	"cmd/helenus/internal/cqlsh/csvcopy": "cql cql/client cql/client/display cql/client/remote cql/client/script cql/types cql/wire",

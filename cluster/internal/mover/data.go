@@ -71,8 +71,6 @@ type Data struct {
 
 	// cleaning is held during Clean, so that an operator's cleanup waits for the automatic one.
 	cleaning longlock.Mutex
-	// saved lists the tables whose cleanup has taken a snapshot and then failed, so that the next attempt takes no further one.
-	saved []schema.UUID
 }
 
 func (d *Data) usable(s *metadata.State, n *ring.Node) bool {
@@ -392,7 +390,6 @@ func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) erro
 		if err := d.keepOnly(ctx, t, func() []token.Range { return d.kept(t) }, jobs); err != nil {
 			return err
 		}
-		d.saved = slices.DeleteFunc(d.saved, func(id schema.UUID) bool { return id == t.ID })
 	}
 	return nil
 }

@@ -207,7 +207,7 @@ func (m *Mover) enter(s *metadata.State) {
 		e.done(err)
 	}
 	switch {
-	case self == nil || s.IsLost(self.ID):
+	case s.IsOut(m.data.Self):
 		end(metadata.ErrRemoved)
 	case move != nil && move.Kind == metadata.Joining:
 	case move != nil || len(self.Tokens) > 0:

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"math"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -37,6 +40,8 @@ type sighting struct {
 	file           string
 	offset, number int
 	live           bool
+	// hinted is set in a hint, and in the batch log, through which a node passes on the hints for a former member.
+	hinted bool
 }
 
 // diskScanner tells the records of a commit log that stand for unflushed data from those that are obsolete. It is safe for concurrent use.
@@ -70,7 +75,7 @@ func (m *machine) contents() diskContents {
 			c.mentioned[s.number] = true
 		}
 		switch _, obsolete := m.scanner.obsolete.Load(s); {
-		case obsolete || isHints(s.file):
+		case obsolete || s.hinted:
 		case s.live:
 			c.rows[s.number] = true
 		default:
@@ -103,14 +108,29 @@ func sightingsBelow(disk *vfs.Mem, dir string, wanted func(name string) bool) (f
 
 func sightingsIn(disk *vfs.Mem, name string) (found []sighting) {
 	data, _ := vfs.ReadFile(disk, name, math.MaxInt32) // the node may have removed the file
-	offset := 0
+	offset, batches := 0, batchRecords(disk, name)
 	for part := range bytes.SplitSeq(data, []byte(keyMark)) {
 		if offset > 0 && len(part) >= markerDigits {
 			if n, err := strconv.Atoi(string(part[:markerDigits])); err == nil {
-				found = append(found, sighting{name, offset, n, bytes.Contains(part, []byte(marker(valueMark, n)))})
+				hinted := isHints(name) || slices.ContainsFunc(batches, func(r commitlog.Record) bool {
+					return r.Offset < offset && offset < r.BodyOffset()+len(r.Body)
+				})
+				found = append(found, sighting{name, offset, n, bytes.Contains(part, []byte(marker(valueMark, n))), hinted})
 			}
 		}
 		offset += len(part) + len(keyMark)
 	}
+	return found
+}
+
+// batchRecords returns the records of a commit log's segment that write to the batch log.
+func batchRecords(disk *vfs.Mem, name string) (found []commitlog.Record) {
+	batches := schema.TableID("system", "batches")
+	_, _ = commitlog.ReadSegment(disk, name, func(r commitlog.Record) error { // any other kind of file has no records
+		if bytes.Contains(r.Body, batches[:]) {
+			found = append(found, r)
+		}
+		return nil
+	})
 	return found
 }
