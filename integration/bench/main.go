@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst, -feed, -cores, -serial and -instructions select the other measurements of docs/performance.md.
+// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst, -feed, -cores, -serial and -instructions select the other measurements of README.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.

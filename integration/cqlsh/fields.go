@@ -173,10 +173,10 @@ func (ft *fieldTables) meant(key int) (stored, error) {
 	return ft.read("meant", key)
 }
 
-// judge compares what the shells have stored. They may differ only by a row of the manual, and ours must then have the value
+// judge compares what the shells have stored. They may differ only by a row of the shell's DESIGN.md, and ours must then have the value
 // that was meant. It returns how many fields had each outcome.
 func (ft *fieldTables) judge(ours, theirs []stored) (outcomes map[string]int, err error) {
-	manual, err := os.ReadFile(filepath.Join(start.Root(), "docs", "cqlsh.md"))
+	manual, err := os.ReadFile(filepath.Join(start.Root(), "cmd", "helenus", "internal", "cqlsh", "DESIGN.md"))
 	if err != nil {
 		return nil, err
 	}

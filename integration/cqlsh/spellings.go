@@ -13,13 +13,13 @@ type spelling struct {
 	text string
 	// meant is the CQL literal of the one value that a person would mean, or "" if there is none.
 	meant string
-	// listed has the rows of docs/cqlsh.md by which the two shells may differ.
+	// listed has the rows of cmd/helenus/internal/cqlsh/DESIGN.md by which the two shells may differ.
 	listed []string
 }
 
 func spelt(text, meant string, listed ...string) spelling { return spelling{text, meant, listed} }
 
-// The first cells of the table in docs/cqlsh.md.
+// The first cells of the table in cmd/helenus/internal/cqlsh/DESIGN.md.
 const (
 	padded       = "Spaces around a value that is not text"
 	misgrouped   = "`1,5`, when THOUSANDSSEP is a comma"

@@ -1,4 +1,4 @@
-"""A reader of encrypted files that follows docs/encryption-format.md, and shares no code with Helenus.
+"""A reader of encrypted files that follows storage/crypt/DESIGN.md, and shares no code with Helenus.
 
     reader.py decrypt KEYFILE FROM TO     makes a plain copy of a folder
     reader.py nonces KEYFILE FOLDER...    fails if two different blocks in the folders have the same nonce
