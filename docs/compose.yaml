@@ -1,6 +1,6 @@
 # Three nodes without logins. `docker compose up --wait` returns when all of them serve clients.
 x-node: &node
-  image: helenus:0.2.0
+  image: helenus:0.3.0
   environment:
     CASSANDRA_CLUSTER_NAME: Compose
     CASSANDRA_SEEDS: node1,node2
