@@ -26,7 +26,7 @@ RELEASED ?= eac56afa 11f918d7
 WITH_FEEDS ?= 11f918d7 ba541cb4
 
 NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year model indexes powercuts sweep hurried abuse multiply instructions \
-	clients tutorial sstables encryption stores feeds medusa migrate versions alerts
+	clients tutorial sstables encryption stores feeds medusa migrate migrate-live versions alerts platforms kubernetes release-test
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
 GOTEST ?= $(GO) test
@@ -81,8 +81,8 @@ docs: build ## write the page of settings, and the chart and first table of docs
 ci: ## what CI runs: the first two tiers and all linters
 	.ci/run
 
-nightly: ## the third tier, for hours: fresh seeds, checks of speed, long campaigns and outside programs
-	@$(MAKE) --no-print-directory -k $(NIGHTLY)
+nightly: ## the third tier, for hours: fresh seeds, checks of speed, long campaigns and outside programs (kubernetes and release-test need root)
+	@$(MAKE) --no-print-directory -k $(patsubst release-test,release release-test,$(NIGHTLY))
 
 # The nightly workflow for GitHub reads this list.
 nightly-targets:

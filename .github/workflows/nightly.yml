@@ -26,6 +26,8 @@ jobs:
       fail-fast: false
       matrix:
         target: ${{ fromJSON(needs.list.outputs.targets) }}
+    env:
+      NIGHTLY: ${{ matrix.target }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -46,9 +48,17 @@ jobs:
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - if: matrix.target == 'instructions'
         run: sudo apt-get install -y valgrind
-      - run: make nightly
-        env:
-          NIGHTLY: ${{ matrix.target }}
+      - if: matrix.target == 'platforms'
+        run: sudo apt-get update && sudo apt-get install -y wine wine64 binutils-mingw-w64 qemu-user
+      - if: matrix.target == 'release-test'
+        run: sudo apt-get update && sudo apt-get install -y rpm
+      - if: matrix.target != 'kubernetes' && matrix.target != 'release-test'
+        run: make nightly
+      # These two targets need root. Ubuntu's sources have the tools of the image only for the runner's own processor.
+      - if: matrix.target == 'kubernetes' || matrix.target == 'release-test'
+        run: |
+          sudo git config --system --add safe.directory '*'
+          sudo -E env "PATH=$PATH" make nightly TARGETS=linux/amd64
       - name: Keep the seeds and inputs that have failed
         if: failure()
         uses: actions/upload-artifact@v4
