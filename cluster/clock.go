@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/clock"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -136,7 +137,7 @@ func (n *core) countOn(ctx context.Context, x *ring.Node) (int64, error) {
 		return n.clock.Count(), nil
 	}
 	answer, err := callPeer(ctx, n.net, x, messaging.Message{Verb: messaging.ReadClock, Timeout: n.coord.Timeouts().Misc})
-	if err != nil && !messaging.IsUnserved(err) {
+	if err != nil && !messaging.Lacks(err, feature.ClockReports) {
 		return 0, cmp.Or[error](ctx.Err(), &coordinator.ReplicaError{Node: x, Err: err})
 	}
 	count, _ := clock.CountIn(answer)

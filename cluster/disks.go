@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
@@ -114,7 +115,7 @@ func watchDisks(o *Options) *dataDisks {
 			d.halt("commit_failure_policy", p, err)
 		} else {
 			d.failure.CompareAndSwap(nil, &err)
-			o.Log.Error("The commit log has failed: all writes fail until the node is restarted", slog.Any("reason", err))
+			o.Log.ErrorContext(event.Sick.Mark(), "The commit log has failed: all writes fail until the node is restarted", slog.Any("reason", err))
 		}
 	}
 	return d

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -57,7 +58,8 @@ func (gs *gossipService) TakeCassandraPages() bool {
 	}
 	s := gs.meta.State()
 	if slices.ContainsFunc(s.Topology.Nodes(), func(x *ring.Node) bool {
-		return x.ID != gs.self.ID && !s.IsLost(x.ID) && gs.gossipValue(x.Internode, gossip.PagingForms) == ""
+		peer := feature.Peer{Unannounced: gs.gossipValue(x.Internode, gossip.PagingForms) == ""}
+		return x.ID != gs.self.ID && !s.IsLost(x.ID) && !feature.Supports(peer, feature.CassandraPages)
 	}) {
 		return false
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/health"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage"
@@ -113,20 +114,20 @@ func (h *healthService) logChanges(old, next *health.Verdict) {
 	log := h.opts.Log
 	switch {
 	case next.Refusing && !old.Refusing && h.Refusal(false) != nil:
-		log.Warn("This node sends its clients to other nodes, because it is sick: " + next.Fault)
+		log.WarnContext(event.Sick.Mark(), "This node sends its clients to other nodes, because it is sick: "+next.Fault)
 	case next.Unready && !old.Unready:
-		log.Warn("This node is not ready, because it is sick: " + next.Fault)
+		log.WarnContext(event.Sick.Mark(), "This node is not ready, because it is sick: "+next.Fault)
 	case old.Unready && !next.Unready:
-		log.Info("This node is ready again")
+		log.InfoContext(event.Well.Mark(), "This node is ready again")
 	}
 	for at, s := range next.Suspects {
 		if s.Confirmed && !old.Suspects[at].Confirmed {
-			log.Warn(fmt.Sprintf("Requests avoid node %v, because it is sick: %s", at, s.Cause))
+			log.WarnContext(event.Sick.Mark(), fmt.Sprintf("Requests avoid node %v, because it is sick: %s", at, s.Cause))
 		}
 	}
 	for at, s := range old.Suspects {
 		if _, still := next.Suspects[at]; s.Confirmed && !still {
-			log.Info(fmt.Sprintf("Node %v is well again", at))
+			log.InfoContext(event.Well.Mark(), fmt.Sprintf("Node %v is well again", at))
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/pulse"
 )
 
@@ -54,7 +55,7 @@ func (mb *membership) leaveWhenRemoved() {
 	if !mb.streamedOut.Load() {
 		mb.opts.Log.Warn(mb.removedAdvice())
 	}
-	mb.opts.Log.Info("DECOMMISSIONED: This node has left the cluster and can be stopped")
+	mb.opts.Log.InfoContext(event.Ring.Mark(), "DECOMMISSIONED: This node has left the cluster and can be stopped")
 	mb.decommissioned.Store(true)
 }
 

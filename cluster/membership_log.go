@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/event"
 )
 
 // stateWords are the states of nodetool status as Cassandra's log spells them.
@@ -16,7 +18,11 @@ var stateWords = map[string]string{"NORMAL": "NORMAL", "JOINING": "bootstrap", "
 func logStates(log *slog.Logger, p token.Partitioner, before, next *metadata.State) {
 	for _, x := range next.Topology.Nodes() {
 		if state := stateOf(next, x.ID); before == nil || stateOf(before, x.ID) != state {
-			log.Info(fmt.Sprintf("Node /%v state jump to %s", next.Shown(x).Internode, stateWords[state]))
+			mark := event.Ring.Mark()
+			if state == "NORMAL" { // each start logs this state for all members
+				mark = context.Background()
+			}
+			log.InfoContext(mark, fmt.Sprintf("Node /%v state jump to %s", next.Shown(x).Internode, stateWords[state]))
 		}
 	}
 	if before == nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/storage/sampler"
 )
 
@@ -229,7 +230,7 @@ func (n *Node) Close() error {
 
 // Drain implements admin.Maintainer. It disconnects clients and flushes all memtables. The files do not change afterwards.
 func (n *Node) Drain(ctx context.Context) error {
-	n.opts.Log.Info("DRAINING: starting drain process")
+	n.opts.Log.InfoContext(event.Stop.Mark(), "DRAINING: starting drain process")
 	n.drained.Store(true)
 	n.beginDrain()
 	if err := n.Clients.StopClients(ctx); err != nil {

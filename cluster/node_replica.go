@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -46,10 +47,8 @@ func (c *replicaCluster) Owes(keyspace string) bool { return c.members.owes(keys
 func (c *replicaCluster) HasPeers() bool            { return c.node.HasPeers() }
 func (c *replicaCluster) HasTransactions() bool     { return c.node.hasTransactions() }
 
-func (c *replicaCluster) PeerLacksPaxosRead() bool { return c.node.clock.PeerLacksClockReports() }
-
-func (c *replicaCluster) PeerRoundsOutlastTruncate() bool {
-	return c.node.clock.PeerLacksClockReports()
+func (c *replicaCluster) PeersSupport(f *feature.Feature) bool {
+	return feature.Supports(feature.Peer{NoClockReports: c.node.clock.PeerLacksClockReports()}, f)
 }
 
 func (c *replicaCluster) Nodes() []*ring.Node {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
@@ -63,7 +64,7 @@ func (rf *refillService) serveKeepsMarks(_ *messaging.Request, reply func([]byte
 // keepsMarks asks whether another node records its purges, and whether its version is too old for that.
 func (rf *refillService) keepsMarks(ctx context.Context, x *ring.Node) (keeps, older bool, err error) {
 	answer, err := callPeer(ctx, rf.net, x, messaging.Message{Verb: messaging.KeepsMarks, Timeout: rf.coord.Timeouts().Read})
-	if err != nil && !messaging.IsUnserved(err) {
+	if err != nil && !messaging.Lacks(err, feature.PurgeMarks) {
 		return false, false, err
 	}
 	return string(answer) == "true", len(answer) == 0, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage"
@@ -31,9 +32,9 @@ type salvager struct {
 // damaged implements storage.Options.Damaged.
 func (s *salvager) damaged(err error) {
 	if s.HasPeers() {
-		s.opts.Log.Error("An SSTable is damaged", slog.Any("reason", err))
+		s.opts.Log.ErrorContext(event.Sick.Mark(), "An SSTable is damaged", slog.Any("reason", err))
 	} else {
-		s.opts.Log.Error("An SSTable is damaged, and reads of that part fail. Restore it from a backup, or give that part up with nodetool scrub",
+		s.opts.Log.ErrorContext(event.Sick.Mark(), "An SSTable is damaged, and reads of that part fail. Restore it from a backup, or give that part up with nodetool scrub",
 			slog.Any("reason", err))
 	}
 	wake.Up(s.found)

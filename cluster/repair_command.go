@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
@@ -237,7 +238,7 @@ func (c *repairCommand) carryOut(ctx context.Context, before *state, local []tok
 		return "", err
 	}
 	differ, sent, fetched, compared := tally.Elements.Load(), tally.Sent.Load(), tally.Fetched.Load(), tally.Compared.Load()
-	c.rs.opts.Log.Info("Repaired", slog.String("keyspace", c.ks), slog.Bool("scheduled", c.run.scheduled), slog.Bool("preview", c.o.Preview), slog.Int64("pieces", tally.Pieces.Load()),
+	c.rs.opts.Log.InfoContext(event.Repair.Mark(), "Repaired", slog.String("keyspace", c.ks), slog.Bool("scheduled", c.run.scheduled), slog.Bool("preview", c.o.Preview), slog.Int64("pieces", tally.Pieces.Load()),
 		slog.Int64("differing", tally.Differing.Load()), slog.Int64("rows", differ), slog.Int64("compared_bytes", compared),
 		slog.Int64("fetched_bytes", fetched), slog.Int64("sent_bytes", sent), slog.Int("tables_in_full", len(c.tables)-len(c.since)))
 	switch {

@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/checkup"
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 )
@@ -43,8 +43,8 @@ type Inspected struct {
 	Answer func(ctx context.Context, question string) (any, error)
 }
 
-// ErrUnknownQuestion answers a question that only a later version knows. All versions begin their refusal with this text.
-var ErrUnknownQuestion = errors.New("unknown question")
+// ErrUnknownQuestion answers a question that only a later version knows.
+var ErrUnknownQuestion = errors.New(string(feature.UnknownQuestion))
 
 // These are the questions that a messaging.Inspect request can have as its body. The answer is JSON.
 const (
@@ -118,7 +118,7 @@ func askAll[T any](ctx context.Context, in *Inspector, question string, patience
 		asking.Go(func() {
 			answer := new(T)
 			switch body, err := in.ask(ctx, x, question, patience); {
-			case messaging.IsUnserved(err), err != nil && strings.Contains(err.Error(), ErrUnknownQuestion.Error()):
+			case messaging.Lacks(err, feature.Inspections):
 				t.silence = admin.EarlierVersion
 			case err != nil || json.Unmarshal(body, answer) != nil:
 				t.silence = admin.NoAnswer

@@ -14,6 +14,7 @@ import (
 	"unicode"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -126,7 +127,7 @@ func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot
 			return schema.Result{}, cql.Serverf("The schema change was not decided: no majority of the nodes that keep the cluster's metadata answered "+
 				"in time. It may still be made. %s", metadata.RecoverAdvice)
 		case o.Stale:
-			moving = o.Refused == metadata.ErrMoving.Error()
+			moving = feature.Moving.In(o.Refused)
 			_ = backoff.Sleep(ctx, rand.N(changeAgain))
 			continue
 		case o.Refused != "":

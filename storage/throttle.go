@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/request"
@@ -127,9 +128,9 @@ func (t *writeThrottle) logRefusal(old, next *pressure) {
 	was, is := old != nil && old.refuse != nil, next != nil && next.refuse != nil
 	switch {
 	case is && !was:
-		t.bg.Log.Error("Writes are refused", slog.String("reason", next.refuse.Error()))
+		t.bg.Log.ErrorContext(event.Sick.Mark(), "Writes are refused", slog.String("reason", next.refuse.Error()))
 	case was && !is:
-		t.bg.Log.Info("Writes are accepted again")
+		t.bg.Log.InfoContext(event.Well.Mark(), "Writes are accepted again")
 	}
 }
 

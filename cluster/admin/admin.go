@@ -26,6 +26,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/event"
 )
 
 // DefaultPort is where nodetool looks for a node.
@@ -254,7 +256,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			attrs = append(attrs, slog.String("error", err.Error()))
 		}
-		s.opts.Log.Info("Admin verb", attrs...)
+		s.opts.Log.InfoContext(event.Operation.Mark(), "Admin verb", attrs...)
 	}
 	if err != nil {
 		s.fail(w, err)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/statements"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -152,7 +153,7 @@ func TestSickDisk(t *testing.T) {
 			}}, "")
 			r.work("a", 10)
 			sick.Store(true)
-			r.Note(Event{Kind: Sick})
+			r.Note(Event{Kind: event.Sick})
 			r.work("b", 1200)
 			if r.expect(began.Add(10*time.Second), "b=1200 sick").Partial != hangs {
 				t.Error("only a disk that hangs makes a report partial")
@@ -203,7 +204,7 @@ func TestBudget(t *testing.T) {
 		for i := range int64(4) {
 			x.rows = append(x.rows, statements.Row{ID: statements.ID(at + i), Info: statements.Info{Text: long}, Figures: statements.Figures{Calls: 1e6}})
 		}
-		if s.fine.add(&x) != nil || s.coarsen(&x) != nil || s.addEvents([]Event{{At: at, Kind: Sick, Text: long}}) != nil {
+		if s.fine.add(&x) != nil || s.coarsen(&x) != nil || s.addEvents([]Event{{At: at, Kind: event.Sick, Text: long}}) != nil {
 			t.Fatal("a write has failed")
 		}
 	}
@@ -240,7 +241,7 @@ func TestNamesakeOfDroppedRole(t *testing.T) {
 		r.work("a", 30)
 		q.To = time.Now().UnixMilli()
 		time.Sleep(30 * time.Hour)
-		r.Note(Event{Kind: Schema, DroppedRole: "ann"})
+		r.Note(Event{Kind: event.Schema, DroppedRole: "ann"})
 		r.work("b", 30)
 		for _, want := range []int{1, 0} {
 			report, err := r.Read(t.Context(), q)

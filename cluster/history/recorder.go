@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/statements"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -76,7 +77,7 @@ func Open(o Options) *Recorder {
 	// This empty sample shows the next start that there was a run, even if the run ends at once.
 	now, settings := r.sampled.UnixMilli(), r.settings
 	r.samples = []sample{{from: now, to: now}}
-	r.Note(Event{Kind: Start, Text: strings.TrimSpace("Started Helenus " + o.Version)})
+	r.Note(Event{Kind: event.Start, Text: strings.TrimSpace("Started Helenus " + o.Version)})
 	ctx, cancel := context.WithCancel(context.Background())
 	var sampling sync.WaitGroup
 	r.stopSampling = func() {
@@ -95,7 +96,7 @@ func (r *Recorder) Close(orderly bool) {
 	}
 	r.stopSampling()
 	if orderly {
-		r.Note(Event{Kind: Stop, Text: "Stopped"})
+		r.Note(Event{Kind: event.Stop, Text: "Stopped"})
 		r.takeSample(true)
 	}
 	r.mu.Lock()
@@ -214,7 +215,7 @@ func (r *Recorder) keepWriting(started int64, settings map[string]string) {
 	saved := loadSettings(r.o.FS, r.o.Dir)
 	events := changedSettings(saved, settings, started)
 	if last.to != 0 && !last.final {
-		events = append(events, Event{At: last.to, Kind: Crash, Text: "Crashed, was killed or lost power soon after this time"})
+		events = append(events, Event{At: last.to, Kind: event.Crash, Text: "Crashed, was killed or lost power soon after this time"})
 	}
 	r.mu.Lock()
 	r.events = append(events, r.events...)

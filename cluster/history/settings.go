@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -43,7 +44,7 @@ func changedSettings(old, next map[string]string, at int64) (events []Event) {
 	for _, name := range slices.Compact(names) {
 		if old != nil && old[name] != next[name] {
 			text := fmt.Sprintf("%s changed from %.100s to %.100s", name, cmp.Or(old[name], "its default"), cmp.Or(next[name], "its default"))
-			events = append(events, Event{At: at, Kind: Setting, Text: text})
+			events = append(events, Event{At: at, Kind: event.Setting, Text: text})
 		}
 	}
 	return events

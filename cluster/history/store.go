@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql/statements"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -147,7 +148,7 @@ func (s *store) addEvents(events []Event) (err error) {
 				e, share := events[0], 0.8
 				if e.Kind.OfHealth() {
 					share = 0.99
-				} else if e.Kind == Schema {
+				} else if e.Kind == event.Schema {
 					share = 0.5
 				}
 				if a.size+int64(len(b)) < a.allowance(e.At, share) {

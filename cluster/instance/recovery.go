@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/seeds"
 	"github.com/helenusdb/helenus/cluster/metrics"
 	"github.com/helenusdb/helenus/cql/certs"
+	"github.com/helenusdb/helenus/internal/event"
 )
 
 // recovery tells whether a running node could be brought back: whether it would start now, and how old its last backup is.
@@ -172,7 +173,7 @@ func (*recovery) settings() map[string]string { return nil }
 
 func (r *recovery) verbs() []admin.Handler {
 	return []admin.Handler{admin.Do(admin.NoteBackupVerb, func(_ context.Context, n admin.BackupNote) error {
-		r.noteEvent(history.Event{Kind: history.Backup, Text: "A backup was completed"})
+		r.noteEvent(history.Event{Kind: event.Backup, Text: "A backup was completed"})
 		return r.backups.Note(n)
 	})}
 }

@@ -8,16 +8,10 @@ import (
 	"net/netip"
 )
 
-// The supported protocol versions. A connection uses the highest that both sides know.
+// The supported protocol versions. A connection uses the highest that both sides know. Package feature says what each has added.
 const (
 	minVersion = 1
-	maxVersion = loneVersion
-	// tagVersion is the first version whose requests may have a tag.
-	tagVersion = 2
-	// costVersion is the first version whose requests may ask for their cost.
-	costVersion = 3
-	// loneVersion is the first version whose requests may have Message.NotLone.
-	loneVersion = 4
+	maxVersion = 4
 )
 
 // magic begins a handshake in both directions.

@@ -10,11 +10,11 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -311,14 +311,11 @@ func (m *Messenger) Close() error {
 
 // unserved is the answer to a request that has no handler.
 func unserved(v Verb) *Failure {
-	return &Failure{Reason: cql.ReasonUnknown, Text: unservedText + v.String()}
+	return &Failure{Reason: cql.ReasonUnknown, Text: string(feature.Unserved) + v.String()}
 }
 
-const unservedText = "this node does not serve "
-
-// IsUnserved reports whether a peer has answered that it has no handler for a verb. A peer that runs an older version gives that answer
-// for newer verbs.
-func IsUnserved(err error) bool {
-	f, ok := errors.AsType[*Failure](err)
-	return ok && strings.HasPrefix(f.Text, unservedText)
+// Lacks reports whether the error of a request for a feature shows that the peer's version is too old for that feature.
+func Lacks(err error, f *feature.Feature) bool {
+	refusal, ok := errors.AsType[*Failure](err)
+	return ok && !feature.Supports(feature.Peer{Refusal: refusal.Text}, f)
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/longlock"
 )
@@ -154,11 +155,8 @@ func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 		}
 		w.sent.add(o.size)
 		if o.kind == kindRequest {
-			o.notLone = o.notLone && c.version >= loneVersion
-			if o.budget = time.Duration(o.deadline - now); c.version < costVersion {
-				if o.costed = false; c.version < tagVersion {
-					o.tag = fair.Tag{}
-				}
+			if o.budget = time.Duration(o.deadline - now); c.version < maxVersion {
+				o.reduceFor(feature.Peer{Protocol: c.version})
 			}
 			s := m.stats.verb(o.verb)
 			s.sent.Add(1)
@@ -179,4 +177,13 @@ func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 	}
 	flush()
 	return w, err
+}
+
+// reduceFor removes those parts of a request's header that a peer with an older protocol cannot read.
+func (o *outgoing) reduceFor(p feature.Peer) {
+	o.notLone = o.notLone && feature.Supports(p, feature.LoneWrites)
+	o.costed = o.costed && feature.Supports(p, feature.RequestCosts)
+	if !feature.Supports(p, feature.RequestTags) {
+		o.tag = fair.Tag{}
+	}
 }

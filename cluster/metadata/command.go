@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/format"
@@ -147,7 +148,7 @@ func (r *refusal) Error() string { return r.text }
 func refuse(format string, args ...any) error { return &refusal{text: fmt.Sprintf(format, args...)} }
 
 func addressTaken(a netip.AddrPort) error {
-	return refuse("A node with address %v already exists, cancelling join.", a)
+	return refuse("%s%v already exists, cancelling join.", feature.AddressTaken, a)
 }
 
 // maxTokens is the greatest num_tokens; Cassandra warns above 256 and has no limit.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -234,7 +235,7 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 			m.notAccepted(s, seed, err)
 		// Retry if the command has to wait, or if another node has this node's address. By the next round, the other node may have moved
 		// to a new address. If it has not moved, the next round reports what the operator must do.
-		case o.Stale, o.Refused == addressTaken(m.place().Internode).Error():
+		case o.Stale, feature.AddressTaken.In(o.Refused):
 			level := slog.LevelInfo
 			if b := s.command.Bootstrap; b != nil && b.Unasked != nil { // only an operator may be able to end this wait
 				level = slog.LevelWarn

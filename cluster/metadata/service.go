@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -289,7 +290,7 @@ func (s *Service) excludedBy(d *discovery) bool {
 // CanMove returns an error if a peer runs a version that would skip the commands of a move.
 func (s *Service) CanMove(peers []netip.AddrPort) error {
 	for _, d := range s.discover(context.Background(), peers) {
-		if !d.Moves {
+		if !feature.Supports(feature.Peer{Unannounced: !d.Moves}, feature.Moves) {
 			return fmt.Errorf("node %v runs an earlier version that cannot move data: upgrade it first", d.Host)
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
@@ -21,12 +21,11 @@ import (
 // report, the operator must choose which cluster's version to keep.
 const disputedAfter = 2
 
-var errDisputed = errors.New("has another list or counter at the origin. Give --keep helenus if failed or concurrent writes explain that. " +
-	"Run helenus migrate back --keep origin if another client has written there, or if this cluster has lost writes")
+var errDisputed = errors.New(string(feature.Disputed))
 
 // IsDispute reports whether the problem in a node's status is a disputed row, whose list or counter differs between the clusters. Waiting
 // does not solve that problem: the operator must choose a version.
-func IsDispute(problem string) bool { return strings.HasSuffix(problem, errDisputed.Error()) }
+func IsDispute(problem string) bool { return feature.Disputed.In(problem) }
 
 // This method reports whether reconciling the two rows would overwrite a list or a counter at the origin. The rows must differ.
 func (m *reconciler) disputes(ours, theirs *row.Row) bool {

@@ -15,7 +15,7 @@ const module = "github.com/helenusdb/helenus"
 
 // importedAnywhere lists the helpers that every package may import.
 const importedAnywhere = "cql/tuning internal/backoff internal/dialer internal/immutable internal/invariant internal/longlock " +
-	"internal/cost internal/fair internal/percore internal/pulse internal/ram internal/sliceutil internal/wake"
+	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/sliceutil internal/wake"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
 var allowedImports = map[string]string{
@@ -56,6 +56,8 @@ var allowedImports = map[string]string{
 	"cmd/helenus/nodetool":             "cluster/admin cmd/helenus/internal/progressbar cql cql/audit cql/certs cql/guardrail internal/textfile cql/types",
 	"cmd/helenus/internal/progressbar": "",
 
+	"cluster/internal/feature": "",
+	"internal/event":           "",
 	"internal/cost":            "",
 	"cql/statements":           "cql/schema cql/types",
 	"cluster/history":          "cql/statements storage/vfs",

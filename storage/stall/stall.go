@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/event"
 )
 
 // kind is a class of disk operations that have the same time limit.
@@ -140,9 +142,9 @@ func (w *Watch) check() {
 	}
 	// The log comes last, because it may be on the stalled disk.
 	if now.Fault != "" && old.Fault == "" {
-		w.log.Warn("This node is sick: " + now.Fault)
+		w.log.WarnContext(event.Sick.Mark(), "This node is sick: "+now.Fault)
 	} else if now.Fault == "" && old.Fault != "" {
-		w.log.Info("The disk of this node is quick again")
+		w.log.InfoContext(event.Well.Mark(), "The disk of this node is quick again")
 	}
 }
 

@@ -1,55 +1,21 @@
 package insight
 
 import (
+	"context"
 	"log/slog"
-	"net/netip"
-	"strings"
 
 	"github.com/helenusdb/helenus/cluster/history"
+	"github.com/helenusdb/helenus/internal/event"
 )
-
-// eventLines lists the beginnings of the log messages that become events. The history takes its events from the log, so that the parts of
-// a node need not know of it. TestEventLinesAreLogged finds each of these texts in the source.
-var eventLines = []struct {
-	prefix string
-	kind   history.EventKind
-}{
-	{"This node is sick: ", history.Sick},
-	{"This node sends its clients to other nodes", history.Sick},
-	{"This node is not ready, because it is sick", history.Sick},
-	{"Requests avoid node ", history.Sick},
-	{"Writes are refused", history.Sick},
-	{"The commit log has failed", history.Sick},
-	{"Stopping gossip and the native transport", history.Sick},
-	{"Compaction is behind", history.Sick},
-	{"An SSTable is damaged", history.Sick},
-	{"The disk of this node is quick again", history.Well},
-	{"This node is ready again", history.Well},
-	{"Writes are accepted again", history.Well},
-	{"Writes to a table are no longer slowed", history.Well},
-	{"This node has its share of the data", history.Ring},
-	{"DECOMMISSIONED: ", history.Ring},
-	{"Node /", history.Ring},
-	{"Node ", history.Well},
-	{"InetAddress /", history.Up},
-	{"Repaired", history.Repair},
-	{"Admin verb", history.Operation},
-	{"DRAINING: ", history.Stop},
-}
 
 // scheduledRepairPause is the least number of seconds between two events about scheduled repairs, which run in many small pieces.
 const scheduledRepairPause = 3600
 
 // noteRecord records the event that a log record tells of, if any.
-func (s *Service) noteRecord(r *slog.Record) {
-	recorder, e := s.recorder.Load(), history.Event{Text: r.Message}
-	for i := 0; i < len(eventLines) && e.Kind == ""; i++ {
-		if strings.HasPrefix(r.Message, eventLines[i].prefix) {
-			e.Kind = eventLines[i].kind
-		}
-	}
-	// Each start logs the state NORMAL of all members.
-	if recorder == nil || e.Kind == "" || strings.HasSuffix(r.Message, "state jump to NORMAL") {
+func (s *Service) noteRecord(ctx context.Context, r *slog.Record) {
+	kind, peer := event.Of(ctx)
+	recorder, e := s.recorder.Load(), history.Event{Kind: kind, Text: r.Message}
+	if recorder == nil || kind == "" {
 		return
 	}
 	attrs := map[string]string{}
@@ -57,14 +23,10 @@ func (s *Service) noteRecord(r *slog.Record) {
 		attrs[a.Key] = a.Value.String()
 	}
 	switch e.Kind {
-	case history.Up:
-		address, state, _ := strings.Cut(strings.TrimPrefix(r.Message, "InetAddress /"), " is now ")
-		peer, _ := netip.ParseAddrPort(address)
-		if e.Peer = peer.Addr().String(); state == "DOWN" {
-			e.Kind = history.Down
-		}
+	case event.Up, event.Down:
+		e.Peer = peer.String()
 		e.Text = "Node " + e.Peer + " is " + string(e.Kind)
-	case history.Repair:
+	case event.Repair:
 		if e.Text = "Repaired the keyspace " + attrs["keyspace"]; attrs["preview"] == "true" {
 			return
 		}
@@ -75,7 +37,7 @@ func (s *Service) noteRecord(r *slog.Record) {
 			s.scheduledRepair.Store(r.Time.Unix())
 			e.Text = "Scheduled repairs are running, now in the keyspace " + attrs["keyspace"]
 		}
-	case history.Operation:
+	case event.Operation:
 		if recorder.NoteSettings() {
 			return
 		}
@@ -84,7 +46,7 @@ func (s *Service) noteRecord(r *slog.Record) {
 			outcome = " failed after "
 		}
 		e.Text = "nodetool " + attrs["verb"] + outcome + attrs["took_ms"] + " ms"
-	case history.Stop: // a drain promises that the files change no more
+	case event.Stop: // a drain promises that the files change no more
 		recorder.Close(true)
 	}
 	recorder.Note(e)

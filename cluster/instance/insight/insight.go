@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/history"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/statements"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -75,7 +76,7 @@ func (s *Service) Note(e history.Event) {
 
 func (s *Service) schemaChanged(e schema.Event) {
 	name := strings.TrimSuffix(e.Keyspace+"."+e.Name, ".")
-	s.Note(history.Event{Kind: history.Schema, Text: "The " + strings.ToLower(e.Target) + " " + name + " was " + strings.ToLower(e.Change)})
+	s.Note(history.Event{Kind: event.Schema, Text: "The " + strings.ToLower(e.Target) + " " + name + " was " + strings.ToLower(e.Change)})
 	if e.Change == "DROPPED" && (e.Target == "TABLE" || e.Target == "KEYSPACE") {
 		s.o.Statements.Forget(func(in *statements.Info) bool {
 			return in.Keyspace == e.Keyspace && (e.Name == "" || in.Table == e.Name)
@@ -130,7 +131,7 @@ func (s *Service) Answer(ctx context.Context, text string) (any, error) {
 		return ownProfile(ctx, *q.Profile), nil
 	case q.DroppedRole != "":
 		s.o.Statements.Forget(func(in *statements.Info) bool { return in.Role == q.DroppedRole })
-		s.Note(history.Event{Kind: history.Schema, Text: "The role " + q.DroppedRole + " was dropped", DroppedRole: q.DroppedRole})
+		s.Note(history.Event{Kind: event.Schema, Text: "The role " + q.DroppedRole + " was dropped", DroppedRole: q.DroppedRole})
 		return admin.Nothing{}, nil
 	}
 	return nil, cluster.ErrUnknownQuestion

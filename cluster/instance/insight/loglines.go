@@ -76,8 +76,8 @@ func (t tap) WithAttrs(attrs []slog.Attr) slog.Handler {
 }
 func (t tap) WithGroup(string) slog.Handler { return t }
 
-func (t tap) Handle(_ context.Context, r slog.Record) error {
+func (t tap) Handle(ctx context.Context, r slog.Record) error {
 	t.s.lines.add(&r, t.attrs)
-	t.s.noteRecord(&r)
+	t.s.noteRecord(ctx, &r)
 	return nil
 }

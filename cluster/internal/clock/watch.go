@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/pulse"
@@ -91,7 +92,7 @@ func (w *Watch) ask(peers []Peer, done func()) {
 			if r, ok := decodeReport(b); ok && err == nil && w.Clock.now().Sub(sent) <= lookEvery {
 				w.Clock.note(p.ID, r, sent)
 				heard = true
-			} else if messaging.IsUnserved(err) {
+			} else if messaging.Lacks(err, feature.ClockReports) {
 				w.Clock.noteUnreporting(p.ID)
 				heard = true
 			}

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 )
@@ -74,7 +75,7 @@ func (c *Coordinator) probe(n *ring.Node, f *forwarder) {
 		return
 	}
 	c.call(n, messaging.Message{Verb: messaging.Relay, Timeout: c.timeouts.Load().Write}, func(_ []byte, err error) {
-		if messaging.IsUnserved(err) {
+		if messaging.Lacks(err, feature.Relays) {
 			f.distrust(begun.Add(askOlderPeerEvery))
 		} else if err == nil {
 			now := c.clock.Now()

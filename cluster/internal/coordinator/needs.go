@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -92,8 +93,8 @@ type Cluster interface {
 	Placement(t *schema.Table) *ring.Placement
 	// Fence returns the oldest epoch whose requests the local replica accepts. Older requests were routed by an outdated placement.
 	Fence() uint64
-	// PeerLacksPaxosRead reports whether a peer is known to run a version without messaging.PaxosRead.
-	PeerLacksPaxosRead() bool
+	// PeersSupport reports whether no peer is known to lack a feature.
+	PeersSupport(*feature.Feature) bool
 }
 
 // Store describes the data of the local replica. Its methods never wait for the disk.

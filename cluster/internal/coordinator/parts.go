@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/internal/fair"
@@ -16,7 +17,7 @@ import (
 func (c *Coordinator) askParts(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func([]byte, error)) {
 	later := fair.Unpaced(ctx)
 	c.ask(ctx, epoch, n, rd, kind, func(reply []byte, err error) {
-		if !messaging.IsUnserved(err) || !rd.HasParts() {
+		if !messaging.Lacks(err, feature.ReadParts) || !rd.HasParts() {
 			done(reply, err)
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 )
@@ -121,7 +122,7 @@ func (r *relay) answered(reply []byte, err error) {
 // The forwarder may have refused because it was downgraded to an older version. In that case the write is started again for the forwarder
 // too.
 func (r *relay) refused(err error) {
-	unserved, again := messaging.IsUnserved(err), r.w.c.clock.Now()
+	unserved, again := messaging.Lacks(err, feature.Relays), r.w.c.clock.Now()
 	if unserved {
 		again = again.Add(askOlderPeerEvery)
 	}

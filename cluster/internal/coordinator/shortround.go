@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -12,7 +13,7 @@ import (
 // requires two things. First, all voters must know the verb PaxosRead. Second, a majority of the voters must be enough for a quorum read,
 // which is not the case while data move between nodes. Source: org.apache.cassandra.service.paxos.PaxosPrepare.
 func (r *round) isShort() bool {
-	return !r.unanimous && !r.voterLacksPaxosRead && !r.c.cluster.PeerLacksPaxosRead() && r.p.Other() == nil &&
+	return !r.unanimous && !r.voterLacksPaxosRead && r.c.cluster.PeersSupport(feature.PaxosRead) && r.p.Other() == nil &&
 		r.p.BlockFor(ring.QuorumOf(r.serial), r.c.self.DC) <= r.electorate.Majority
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -303,7 +304,7 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 		if err == nil {
 			return profiles
 		}
-		if g.noSurveys = messaging.IsUnserved(err); !isSilent(err) || try == surveyTries || g.c.sleep(ctx, repairPause) != nil {
+		if g.noSurveys = messaging.Lacks(err, feature.Surveys); !isSilent(err) || try == surveyTries || g.c.sleep(ctx, repairPause) != nil {
 			break
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -135,7 +136,7 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	s.held = s.held && !r.c.isSelf(from)
 	switch {
 	case errors.Is(err, messaging.ErrUnreachable):
-	case messaging.IsUnserved(err):
+	case messaging.Lacks(err, feature.PaxosRead):
 		s.unserved = true
 	// A voter that has not answered may still have agreed. The same holds for a voter that reports an outdated epoch, because a voter
 	// checks the epoch again after voting.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/longlock"
 )
 
@@ -82,14 +83,14 @@ func New(m *messaging.Messenger, o Options) *Service {
 
 // changed handles an event of the detector.
 func (s *Service) changed(e Event) {
-	word := "DOWN"
+	word, kind := "DOWN", event.Down
 	if e.Up {
-		word = "UP"
+		word, kind = "UP", event.Up
 		if m := s.latest.Load(); m != nil {
 			m.found(e.Peer)
 		}
 	}
-	s.o.Log.Info(fmt.Sprintf("InetAddress /%v is now %s", e.Peer, word))
+	s.o.Log.InfoContext(kind.MarkPeer(e.Peer.Addr()), fmt.Sprintf("InetAddress /%v is now %s", e.Peer, word))
 	if s.o.Changed != nil {
 		s.o.Changed(e)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage"
 )
@@ -165,7 +166,7 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err := errors.Join(d.learnMarks(ctx, streaming), d.noteGaps(pieces), d.Engine.Sync()); err != nil {
 		return err
 	}
-	d.Log.Info("This node has its share of the data", slog.String("operation", string(m.Kind)))
+	d.Log.InfoContext(event.Ring.Mark(), "This node has its share of the data", slog.String("operation", string(m.Kind)))
 	return nil
 }
 

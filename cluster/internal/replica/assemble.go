@@ -32,8 +32,6 @@ type Cluster interface {
 	Owes(keyspace string) bool
 	// Remade reports whether a table may have been dropped and created again since the given epoch.
 	Remade(table schema.UUID, epoch uint64) bool
-	// PeerRoundsOutlastTruncate reports whether a peer runs an older version, whose Paxos rounds may go on after a TRUNCATE.
-	PeerRoundsOutlastTruncate() bool
 	// CountOn asks a node for the value of its counter. It returns 0 if that node runs an older version.
 	CountOn(ctx context.Context, n *ring.Node) (int64, error)
 }

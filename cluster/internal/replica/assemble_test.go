@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/internal/clock"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
@@ -57,8 +58,7 @@ func (n *node) Table(id schema.UUID) *schema.Table      { return n.tableOf(id) }
 func (n *node) Placement(*schema.Table) *ring.Placement { return n.placement() }
 func (n *node) HasPeers() bool                          { return len(n.ring.nodes) > 1 }
 func (n *node) HasTransactions() bool                   { return n.ring.lists != nil }
-func (n *node) PeerLacksPaxosRead() bool                { return n.ring.olderPeers }
-func (n *node) PeerRoundsOutlastTruncate() bool         { return n.ring.olderPeers }
+func (n *node) PeersSupport(*feature.Feature) bool      { return !n.ring.olderPeers }
 
 func (n *node) Fence() uint64 {
 	if n.member == nil {

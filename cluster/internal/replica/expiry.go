@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -44,7 +45,7 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	if t == nil {
 		return l
 	}
-	if at := a.r.events.EmptiedAt(t.ID); at > 0 && a.r.cluster.PeerRoundsOutlastTruncate() {
+	if at := a.r.events.EmptiedAt(t.ID); at > 0 && !a.r.cluster.PeersSupport(feature.RoundsEndAtTruncate) {
 		// The truncation time comes from the node's monotonic counter, which may run ahead of the real time. Ballots must exceed the
 		// truncation time, so they would be pushed into the future too. Convert the value to the node's best estimate of the real time
 		// (see package clock).

@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -80,7 +81,7 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 		})
 	}
 	send(messaging.SiftedHint, age, func(b []byte, err error) {
-		if messaging.IsUnserved(err) {
+		if messaging.Lacks(err, feature.SiftedHints) {
 			send(messaging.Hint, r.clock.Trusted().UnixMilli()-age, done)
 		} else {
 			done(b, err)
@@ -95,7 +96,7 @@ func (r *Replica) noteDelivery(to netip.AddrPort, ms []request.Mutation, err err
 	switch {
 	case err == nil:
 		r.stuck.Clear(stuck.Hint, ms[0].Table.ID, ms[0].Key)
-	case errors.Is(err, messaging.ErrTooLarge), refused && refusal.Reason == cql.ReasonUnknown && *refusal != *errNotYet && !messaging.IsUnserved(err):
+	case errors.Is(err, messaging.ErrTooLarge), refused && refusal.Reason == cql.ReasonUnknown && *refusal != *errNotYet && !messaging.Lacks(err, feature.SiftedHints):
 		r.stuck.Note(stuck.Hint, ms[0].Table, ms[0].Key, fmt.Errorf("node %v: %w", to, err))
 	}
 }

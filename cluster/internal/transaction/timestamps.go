@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -66,7 +67,7 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 			}
 			then(now)
 		// A voter that runs an earlier version cannot report its highest timestamp, so the ballot's time is used as the timestamp.
-		case slices.ContainsFunc(p.calls, func(c *call) bool { return messaging.IsUnserved(c.err) }):
+		case slices.ContainsFunc(p.calls, func(c *call) bool { return messaging.Lacks(c.err, feature.NewestTimestamps) }):
 			then(x.ballot.Time)
 		default:
 			r.release()
