@@ -1,11 +1,12 @@
 package cluster
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"net/netip"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -19,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/tuning"
 )
 
 // hintService runs the node's hint.Keeper, and carries out the nodetool commands about hints.
@@ -26,11 +28,8 @@ type hintService struct {
 	*core
 	keeper  atomic.Pointer[hintKeeper] // nil without peers, and until the engine opens
 	without sync.Map                   // its keys are the data centers that get no hints
-
-	// This field holds the hinted handoff settings of a node without peers. They have no effect on such a node, but operators' scripts set
-	// them and read them back.
-	reported   admin.Handoff
-	reportedMu sync.Mutex // guards reported
+	// paused is set by nodetool pausehandoff. It has no effect on a node without peers, but operators' scripts read it back.
+	paused atomic.Bool
 }
 
 // hintKeeper is a hint.Keeper and the goroutine that it runs on.
@@ -76,46 +75,53 @@ func (hs *hintService) deliverHints() {
 	}
 }
 
-// showHandoff publishes the current hinted handoff settings in system_views.settings.
-func (hs *hintService) showHandoff() {
-	h, window := hs.Handoff(), ""
-	if h.WindowMS != hs.opts.Handoff.WindowMS {
-		window = fmt.Sprint(h.WindowMS, "ms")
+// bindSettings connects the settings of hinted handoff to the keeper.
+func (hs *hintService) bindSettings() {
+	bind := func(s *tuning.Setting, set func(k *hint.Keeper, value int64)) {
+		hs.settings.Bind(s, tuning.Owner{Set: func(value int64) error { return hs.changeHints(func(k *hint.Keeper) { set(k, value) }) }})
 	}
-	hs.settings.Show("hinted_handoff_enabled", strconv.FormatBool(h.Running))
-	hs.settings.Show("hinted_handoff_disabled_datacenters", "["+strings.Join(h.DisabledDCs, ", ")+"]")
-	hs.settings.Show("max_hint_window", window)
+	bind(tuning.HintedHandoff, func(k *hint.Keeper, on int64) { k.Enable(on == 1) })
+	bind(tuning.HintWindow, func(k *hint.Keeper, d int64) { k.SetWindow(time.Duration(d)) })
+	bind(tuning.HintThrottle, func(k *hint.Keeper, bytes int64) { k.SetThrottle(cmp.Or(bytes, -1)) })
+	hs.settings.BindText(tuning.NoHintsFor, tuning.TextOwner{
+		Get: func() string { return "[" + strings.Join(hs.disabledDCs(), ", ") + "]" },
+		Set: func(text string) (err error) {
+			list := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(", []", r) })
+			for _, dc := range append(hs.disabledDCs(), list...) {
+				err = errors.Join(err, hs.KeepHintsFor(dc, !slices.Contains(list, dc)))
+			}
+			return err
+		},
+	})
 }
 
-// changeHints changes a setting of hinted handoff. On a node with peers, it runs the callback f on the hint goroutine. A node without
-// peers stores no hints, so there the callback "reported" runs instead. That callback only updates the settings that nodetool shows.
-func (hs *hintService) changeHints(f func(k *hint.Keeper), reported func(h *admin.Handoff)) error {
-	switch {
-	case hs.opts.Peers == nil:
-		hs.reportedMu.Lock()
-		reported(&hs.reported)
-		hs.reportedMu.Unlock()
-	case !hs.onHints(f):
+// changeHints runs f on the hint goroutine. A node without peers stores no hints, so it has nothing to change.
+func (hs *hintService) changeHints(f func(k *hint.Keeper)) error {
+	if hs.opts.Peers != nil && !hs.onHints(f) {
 		return admin.Failed("hints are not ready yet, or closed")
 	}
-	hs.showHandoff()
 	return nil
 }
 
 // Handoff implements admin.HintKeeper.
-func (hs *hintService) Handoff() (h admin.Handoff) {
-	hs.reportedMu.Lock()
-	h = hs.reported
-	hs.reportedMu.Unlock()
-	hs.onHints(func(k *hint.Keeper) {
-		h = admin.Handoff{Running: k.Enabled(), Paused: k.Paused(), WindowMS: k.Window().Milliseconds()}
-	})
-	hs.without.Range(func(dc, _ any) bool {
-		h.DisabledDCs = append(h.DisabledDCs, dc.(string))
-		return true
-	})
-	slices.Sort(h.DisabledDCs)
+func (hs *hintService) Handoff() admin.Handoff {
+	h := admin.Handoff{
+		Running: hs.settings.Get(tuning.HintedHandoff) == 1, WindowMS: int64(hs.settings.Get(tuning.HintWindow)),
+		Paused: hs.paused.Load(), DisabledDCs: hs.disabledDCs(),
+	}
+	if k := hs.keeper.Load(); k != nil {
+		h.Running, h.Paused, h.WindowMS = k.Enabled(), k.Paused(), k.Window().Milliseconds()
+	}
 	return h
+}
+
+// disabledDCs returns the data centers that get no hints, in order.
+func (hs *hintService) disabledDCs() (list []string) {
+	for dc := range hs.without.Range {
+		list = append(list, dc.(string))
+	}
+	slices.Sort(list)
+	return list
 }
 
 // KeepHintsFor implements admin.HintKeeper.
@@ -125,35 +131,16 @@ func (hs *hintService) KeepHintsFor(dc string, on bool) error {
 	} else {
 		hs.without.Store(dc, true)
 	}
-	hs.showHandoff()
 	return nil
-}
-
-// SetHintWindow implements admin.HintKeeper.
-func (hs *hintService) SetHintWindow(ms int64) error {
-	return hs.changeHints(func(k *hint.Keeper) { k.SetWindow(time.Duration(ms) * time.Millisecond) }, func(h *admin.Handoff) { h.WindowMS = ms })
-}
-
-// KeepHints implements admin.HintKeeper.
-func (hs *hintService) KeepHints(on bool) error {
-	return hs.changeHints(func(k *hint.Keeper) { k.Enable(on) }, func(h *admin.Handoff) { h.Running = on })
 }
 
 // PauseHints implements admin.HintKeeper.
 func (hs *hintService) PauseHints(on bool) error {
+	hs.paused.Store(on)
 	return hs.changeHints(func(k *hint.Keeper) {
 		k.Pause(on)
 		k.Deliver()
-	}, func(h *admin.Handoff) { h.Paused = on })
-}
-
-// ThrottleHints implements admin.HintKeeper.
-func (hs *hintService) ThrottleHints(kib int64) error {
-	hs.settings.Show("hinted_handoff_throttle", fmt.Sprint(kib, "KiB"))
-	if kib == 0 {
-		kib = -1
-	}
-	return hs.changeHints(func(k *hint.Keeper) { k.SetThrottle(kib << 10) }, func(*admin.Handoff) {})
+	})
 }
 
 // TruncateHints implements admin.HintKeeper.
@@ -169,7 +156,7 @@ func (hs *hintService) TruncateHints(address string) error {
 		}
 		id = x.ID
 	}
-	return hs.changeHints(func(k *hint.Keeper) { k.Truncate(id) }, func(*admin.Handoff) {})
+	return hs.changeHints(func(k *hint.Keeper) { k.Truncate(id) })
 }
 
 // PendingHints implements admin.HintKeeper.

@@ -70,7 +70,7 @@ func newNode(o Options, random *rand.Rand) *Node {
 	n.Encryption = newEncryption(c)
 	n.Views = newViewBuilder(c, n.Proxy)
 	n.Gossiper = &gossipService{core: c}
-	n.Hints = &hintService{core: c, reported: o.Handoff}
+	n.Hints = &hintService{core: c}
 	n.Clients = &clientService{core: c, gossiper: n.Gossiper}
 	n.Members = &membership{core: c, gossiper: n.Gossiper, hints: n.Hints, clients: n.Clients, views: n.Views}
 	n.transactions = &transactionHost{core: c, schemas: n.Schemas, hints: n.Hints}

@@ -70,5 +70,6 @@ func (n *Node) AdminParts() admin.Parts {
 			*clientService
 		}{n.Settings, n.Gossiper, n.Clients}),
 		admin.Timekeeper(n.Clocks),
+		admin.Tuner(n.Settings),
 	}
 }

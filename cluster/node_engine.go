@@ -4,7 +4,6 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/feed"
@@ -159,11 +158,8 @@ func (n *Node) startWork(engine *storage.Engine, stats *storage.Stats) error {
 			}
 		}
 	}
-	n.Hints.showHandoff()
-	n.Members.showThroughputs()
-	if m := engine.Compactions(); m != nil {
-		n.settings.Show("concurrent_compactors", strconv.Itoa(m.Concurrent()))
-	}
+	n.Hints.bindSettings()
+	n.Settings.bind(n.Members.data.Streams)
 	for _, t := range stats.ToRefresh {
 		n.Tables.refreshAtStart(t)
 	}

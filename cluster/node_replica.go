@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 )
@@ -22,7 +23,7 @@ func (n *Node) connect(engine *storage.Engine) (local *replica.Replica, err erro
 	var hints coordinator.Hints = coordinator.NoHints{}
 	if n.peers != nil {
 		o.Batchlog, o.MaxMessage = coordinator.BatchlogStrategy(n.opts.Peers.Batchlog), n.opts.Peers.Limits.MaxMessage
-		o.SyncConditionalWrites = !n.opts.Peers.UnsyncedVotes && engine.HasFiles()
+		o.SyncConditionalWrites = n.opts.Tuning.On(tuning.SyncConditionalWrites) && engine.HasFiles()
 		if hints, err = n.Hints.openHints(); err != nil {
 			return nil, err
 		}

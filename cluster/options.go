@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -49,9 +48,7 @@ type Options struct {
 	Internode, Native, Listen netip.AddrPort
 
 	// Peers is nil for a standalone node.
-	Peers *PeerOptions
-	// Handoff holds the initial settings of hinted handoff for a node without peers. Such a node only shows them to the operator.
-	Handoff admin.Handoff
+	Peers   *PeerOptions
 	Streams stream.Settings
 	// PurgeByTime stands for the setting "tombstone_gc: timeout". Tombstones are then purged after gc_grace_seconds, without waiting for a
 	// repair.
@@ -61,7 +58,7 @@ type Options struct {
 	FeedSinks map[string]FeedSink
 	Snapshots SnapshotOptions
 	Timeouts  Timeouts
-	// Tuning holds the initial values of the settings that nodetool can change.
+	// Tuning holds the initial values of the settings that package tuning declares.
 	Tuning tuning.Values
 	// ScanCores limits the processors that split scans use together. 0 means all.
 	ScanCores int

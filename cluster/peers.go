@@ -70,8 +70,6 @@ type PeerOptions struct {
 	FullRepairInterval time.Duration
 	// NoSchedule stands for the setting auto_repair: false. Repairs then run only on request.
 	NoSchedule bool
-	// UnsyncedVotes stands for the setting sync_conditional_writes: false.
-	UnsyncedVotes bool
 	// ServeWhenSick stands for the setting refuse_clients_when_sick: false.
 	ServeWhenSick bool
 	Limits        messaging.Limits

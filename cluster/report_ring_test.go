@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -143,24 +144,13 @@ func TestSwitches(t *testing.T) {
 			harness.Await(t, fmt.Sprintf("the other sees the node: %t", on), sees(on))
 		}
 		n := nodes[0]
-		for kind, def := range map[string]int64{"read": 5000, "misc": 10000, "internodeconnect": 2000, "internodeuser": 30000} {
-			if ms, err := n.Settings.Timeout(kind); err != nil || ms != def {
-				t.Errorf("%s: %d %v", kind, ms, err)
-			}
-			if err := n.Settings.SetTimeout(kind, def+34); err != nil {
+		for _, s := range []*tuning.Setting{tuning.ConnectTimeout, tuning.UserTimeout} {
+			if err := n.Settings.Tuning().Set(s, s.Default+s.Value(34)); err != nil {
 				t.Error(err)
-			}
-			if ms, err := n.Settings.Timeout(kind); err != nil || ms != def+34 {
-				t.Errorf("%s was set: %d %v", kind, ms, err)
 			}
 		}
 		if p := n.peers.Patience(); p.Connect != 2034*time.Millisecond || p.User != 30034*time.Millisecond {
 			t.Errorf("%+v", p)
-		}
-		for kind, ms := range map[string]int64{"read": 0, "write": 1 << 60, "internodestreaminguser": 5, "nosuch": 5} {
-			if err := n.Settings.SetTimeout(kind, ms); err == nil {
-				t.Errorf("the timeout %s can be %d ms", kind, ms)
-			}
 		}
 	})
 }

@@ -2,10 +2,8 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"path/filepath"
-	"strconv"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -194,26 +192,6 @@ func (ops *tableOps) CompactionHistory() ([]admin.Compaction, error) {
 	return out, nil
 }
 
-// CompactionThroughput implements admin.Compactor.
-func (ops *tableOps) CompactionThroughput() (float64, error) {
-	m, err := ops.compactions()
-	if err != nil {
-		return 0, err
-	}
-	return float64(m.Throughput()) / (1 << 20), nil
-}
-
-// SetCompactionThroughput implements admin.Compactor.
-func (ops *tableOps) SetCompactionThroughput(mib int) error {
-	m, err := ops.compactions()
-	if err != nil {
-		return err
-	}
-	m.SetThroughput(int64(mib) << 20)
-	ops.settings.Show("compaction_throughput", fmt.Sprint(mib, "MiB/s"))
-	return nil
-}
-
 // SetAutoCompaction implements admin.Compactor.
 func (ops *tableOps) SetAutoCompaction(on bool, tables []*schema.Table) error {
 	m, err := ops.compactions()
@@ -241,26 +219,6 @@ func (ops *tableOps) StopCompactions(kind, id string) error {
 	if k, ok := compaction.ParseKind(kind); ok {
 		m.Stop(k)
 	}
-	return nil
-}
-
-// ConcurrentCompactors implements admin.Compactor.
-func (ops *tableOps) ConcurrentCompactors() (int, error) {
-	m, err := ops.compactions()
-	if err != nil {
-		return 0, err
-	}
-	return m.Concurrent(), nil
-}
-
-// SetConcurrentCompactors implements admin.Compactor.
-func (ops *tableOps) SetConcurrentCompactors(count int) error {
-	m, err := ops.compactions()
-	if err != nil {
-		return err
-	}
-	m.SetConcurrent(count)
-	ops.settings.Show("concurrent_compactors", strconv.Itoa(m.Concurrent()))
 	return nil
 }
 

@@ -25,6 +25,7 @@ type fakeNode struct {
 	Snapshotter
 	Compactor
 	Scrubber
+	Tuner
 	Reporter
 	schema *schema.Snapshot
 	asked  []string

@@ -15,16 +15,10 @@ type Compactor interface {
 	Rewrite(ctx context.Context, r Rewrite, tables []*schema.Table) error
 	CompactionStats() (CompactionStats, error)
 	CompactionHistory() ([]Compaction, error)
-	// CompactionThroughput returns the limit on compaction throughput in MiB per second. 0 means no limit.
-	CompactionThroughput() (float64, error)
-	SetCompactionThroughput(mib int) error
 	SetAutoCompaction(on bool, tables []*schema.Table) error
 	// StopCompactions stops the compaction with the given id, or all compactions of the given kind. A kind is a name from Cassandra's
 	// OperationType.
 	StopCompactions(kind, id string) error
-	// ConcurrentCompactors returns the limit on parallel compactions.
-	ConcurrentCompactors() (int, error)
-	SetConcurrentCompactors(n int) error
 	// AutoCompaction reports whether a table is compacted in the background.
 	AutoCompaction(t *schema.Table) (bool, error)
 	// CompactionThresholds returns min_threshold and max_threshold of a table.
@@ -37,23 +31,19 @@ type Compactor interface {
 
 // These are the admin operations (verbs) that call the methods of the interface Compactor.
 var (
-	CompactVerb                 = command("compact", detached|undrained, compact)
-	UpgradeSSTablesVerb         = command("upgradesstables", detached|undrained, rewrite("upgradesstables"))
-	GarbageCollectVerb          = command("garbagecollect", detached|undrained, rewrite("garbagecollect"))
-	CompactionStatsVerb         = query("compactionstats", harmless, compactionStats)
-	CompactionHistoryVerb       = query("compactionhistory", harmless, compactionHistory)
-	GetCompactionThroughputVerb = query("getcompactionthroughput", harmless, getThroughput)
-	SetCompactionThroughputVerb = command("setcompactionthroughput", 0, setThroughput)
-	EnableAutoCompactionVerb    = command("enableautocompaction", 0, autoCompaction(true)).offered("Enable autocompaction for the given keyspace and table")
-	DisableAutoCompactionVerb   = command("disableautocompaction", 0, autoCompaction(false)).offered("Disable autocompaction for the given keyspace and table")
-	StatusAutoCompactionVerb    = query("statusautocompaction", harmless, autoCompactions)
-	StopVerb                    = command("stop", 0, stopCompactions)
-	GetConcurrentCompactorsVerb = query("getconcurrentcompactors", harmless, getCompactors)
-	SetConcurrentCompactorsVerb = command("setconcurrentcompactors", 0, setCompactors)
-	GetCompactionThresholdVerb  = query("getcompactionthreshold", harmless, compactionThresholds)
-	CleanupVerb                 = warningCommand("cleanup", detached|undrained, cleanup).offered("Triggers the immediate cleanup of keys no longer belonging to a node. By default, clean all keyspaces")
-	ForceCompactVerb            = command("forcecompact", detached|undrained, forceCompact)
-	RecompressSSTablesVerb      = command("recompress_sstables", detached|undrained, rewrite("recompress_sstables"))
+	CompactVerb                = command("compact", detached|undrained, compact)
+	UpgradeSSTablesVerb        = command("upgradesstables", detached|undrained, rewrite("upgradesstables"))
+	GarbageCollectVerb         = command("garbagecollect", detached|undrained, rewrite("garbagecollect"))
+	CompactionStatsVerb        = query("compactionstats", harmless, compactionStats)
+	CompactionHistoryVerb      = query("compactionhistory", harmless, compactionHistory)
+	EnableAutoCompactionVerb   = command("enableautocompaction", 0, autoCompaction(true)).offered("Enable autocompaction for the given keyspace and table")
+	DisableAutoCompactionVerb  = command("disableautocompaction", 0, autoCompaction(false)).offered("Disable autocompaction for the given keyspace and table")
+	StatusAutoCompactionVerb   = query("statusautocompaction", harmless, autoCompactions)
+	StopVerb                   = command("stop", 0, stopCompactions)
+	GetCompactionThresholdVerb = query("getcompactionthreshold", harmless, compactionThresholds)
+	CleanupVerb                = warningCommand("cleanup", detached|undrained, cleanup).offered("Triggers the immediate cleanup of keys no longer belonging to a node. By default, clean all keyspaces")
+	ForceCompactVerb           = command("forcecompact", detached|undrained, forceCompact)
+	RecompressSSTablesVerb     = command("recompress_sstables", detached|undrained, rewrite("recompress_sstables"))
 )
 
 // StopArguments are the arguments of nodetool stop.
@@ -64,23 +54,6 @@ type StopArguments struct {
 
 func stopCompactions(_ context.Context, n Compactor, a StopArguments) error {
 	return n.StopCompactions(a.Kind, a.ID)
-}
-
-// Compactors is the limit on parallel compactions.
-type Compactors struct {
-	Count int `json:"concurrent_compactors"`
-}
-
-func getCompactors(_ context.Context, n Compactor, _ Nothing) (Compactors, error) {
-	count, err := n.ConcurrentCompactors()
-	return Compactors{count}, err
-}
-
-func setCompactors(_ context.Context, n Compactor, a Compactors) error {
-	if a.Count <= 0 {
-		return Argument("concurrent_compactors should be great than 0.")
-	}
-	return n.SetConcurrentCompactors(a.Count)
 }
 
 // AutoCompaction says whether a table is compacted in the background.
@@ -294,23 +267,6 @@ type CompactionHistory struct {
 func compactionHistory(_ context.Context, n Compactor, _ Nothing) (CompactionHistory, error) {
 	list, err := n.CompactionHistory()
 	return CompactionHistory{list}, err
-}
-
-// Throughput is a limit in MiB per second. 0 means no limit.
-type Throughput struct {
-	MiB float64 `json:"mib"`
-}
-
-func getThroughput(_ context.Context, n Compactor, _ Nothing) (Throughput, error) {
-	mib, err := n.CompactionThroughput()
-	return Throughput{mib}, err
-}
-
-func setThroughput(_ context.Context, n Compactor, a Throughput) error {
-	if a.MiB < 0 || a.MiB != float64(int(a.MiB)) || a.MiB > 1<<20 {
-		return Argument("a throughput of %v MiB/s", a.MiB)
-	}
-	return n.SetCompactionThroughput(int(a.MiB))
 }
 
 func autoCompaction(on bool) func(context.Context, Compactor, Names) error {

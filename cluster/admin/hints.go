@@ -5,15 +5,9 @@ import "context"
 // HintKeeper has the methods behind the admin operations about hints. Source: org.apache.cassandra.hints.HintsServiceMBean.
 type HintKeeper interface {
 	Handoff() Handoff
-	KeepHints(on bool) error
 	PauseHints(on bool) error
 	// KeepHintsFor turns the storing of hints for the nodes of a data center on or off.
 	KeepHintsFor(dc string, on bool) error
-	// SetHintWindow sets max_hint_window, in milliseconds. Once the oldest hint for a node has reached this age, no more hints are stored
-	// for that node.
-	SetHintWindow(ms int64) error
-	// ThrottleHints limits hint delivery to a node, in KiB per second. 0 means no limit.
-	ThrottleHints(kib int64) error
 	// TruncateHints drops the hints for the node with the given address. If the address is empty, it drops the hints for all nodes.
 	TruncateHints(address string) error
 	PendingHints() []PendingHints
@@ -21,18 +15,13 @@ type HintKeeper interface {
 
 // These are the admin operations (verbs) that call the methods of the interface HintKeeper.
 var (
-	StatusHandoffVerb              = query("statushandoff", harmless, reading(HintKeeper.Handoff))
-	EnableHandoffVerb              = command("enablehandoff", 0, keepHints(true)).offered("Reenable future hints storing on the current node")
-	DisableHandoffVerb             = command("disablehandoff", 0, keepHints(false)).offered("Disable storing hinted handoffs")
-	PauseHandoffVerb               = command("pausehandoff", 0, pauseHints(true)).offered("Pause hints delivery process")
-	ResumeHandoffVerb              = command("resumehandoff", 0, pauseHints(false)).offered("Resume hints delivery process")
-	EnableHintsForDCVerb           = command("enablehintsfordc", 0, keepHintsFor(true))
-	DisableHintsForDCVerb          = command("disablehintsfordc", 0, keepHintsFor(false))
-	GetMaxHintWindowVerb           = query("getmaxhintwindow", harmless, hintWindow)
-	SetMaxHintWindowVerb           = command("setmaxhintwindow", 0, setHintWindow)
-	SetHintedHandoffThrottleKBVerb = command("sethintedhandoffthrottlekb", 0, throttleHints)
-	TruncateHintsVerb              = command("truncatehints", 0, truncateHints)
-	ListPendingHintsVerb           = query("listpendinghints", harmless, pendingHints)
+	StatusHandoffVerb     = query("statushandoff", harmless, reading(HintKeeper.Handoff))
+	PauseHandoffVerb      = command("pausehandoff", 0, pauseHints(true)).offered("Pause hints delivery process")
+	ResumeHandoffVerb     = command("resumehandoff", 0, pauseHints(false)).offered("Resume hints delivery process")
+	EnableHintsForDCVerb  = command("enablehintsfordc", 0, keepHintsFor(true))
+	DisableHintsForDCVerb = command("disablehintsfordc", 0, keepHintsFor(false))
+	TruncateHintsVerb     = command("truncatehints", 0, truncateHints)
+	ListPendingHintsVerb  = query("listpendinghints", harmless, pendingHints)
 )
 
 // Handoff is the answer to statushandoff.
@@ -41,10 +30,6 @@ type Handoff struct {
 	Paused      bool     `json:"paused"`
 	DisabledDCs []string `json:"disabled_data_centers,omitempty"`
 	WindowMS    int64    `json:"window_ms"`
-}
-
-func keepHints(on bool) func(context.Context, HintKeeper, Nothing) error {
-	return func(_ context.Context, n HintKeeper, _ Nothing) error { return n.KeepHints(on) }
 }
 
 func pauseHints(on bool) func(context.Context, HintKeeper, Nothing) error {
@@ -58,37 +43,6 @@ type DataCenter struct {
 
 func keepHintsFor(on bool) func(context.Context, HintKeeper, DataCenter) error {
 	return func(_ context.Context, n HintKeeper, a DataCenter) error { return n.KeepHintsFor(a.Name, on) }
-}
-
-// HintWindow is the argument of setmaxhintwindow, and the answer to getmaxhintwindow.
-type HintWindow struct {
-	MS int64 `json:"ms"`
-}
-
-func hintWindow(_ context.Context, n HintKeeper, _ Nothing) (HintWindow, error) {
-	return HintWindow{n.Handoff().WindowMS}, nil
-}
-
-func setHintWindow(_ context.Context, n HintKeeper, a HintWindow) error {
-	if a.MS < 0 || a.MS > maxHintWindow {
-		return Argument("a window of %d ms", a.MS)
-	}
-	return n.SetHintWindow(a.MS)
-}
-
-// maxHintWindow is the longest hint window that can be set, in milliseconds. It is about 50 days.
-const maxHintWindow = 1 << 32
-
-// HintThrottle is the argument of sethintedhandoffthrottlekb.
-type HintThrottle struct {
-	KiB int64 `json:"kib"`
-}
-
-func throttleHints(_ context.Context, n HintKeeper, a HintThrottle) error {
-	if a.KiB < 0 {
-		return Argument("a throttle of %d KiB/s", a.KiB)
-	}
-	return n.ThrottleHints(a.KiB)
 }
 
 // AddressArguments hold an optional IP address.

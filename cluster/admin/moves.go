@@ -25,23 +25,18 @@ type Mover interface {
 	// CancelMove cancels the move or the removal of the node with the given host ID. An empty id means this node.
 	CancelMove(ctx context.Context, id string) error
 	Rebuild(ctx context.Context, o RebuildOptions) error
-	// StreamThroughput returns the streaming limit that t selects, in bytes per second. If t.BytesPerSecond is not nil, the method first
-	// sets the limit to that value.
-	StreamThroughput(t StreamThroughput) int64
 }
 
 // These are the admin operations (verbs) that call the methods of the interface Mover.
 var (
-	JoinVerb                = command("join", detached|reachable, join)
-	ResumeBootstrapVerb     = query("resumebootstrap", logged|lasting|reachable, resumeBootstrap)
-	MoveVerb                = command("move", detached|reachable, move)
-	CancelMoveVerb          = command("cancelmove", lasting|reachable, cancelMove)
-	RebuildVerb             = command("rebuild", detached|reachable, rebuild)
-	GetStreamThroughputVerb = query("getstreamthroughput", harmless, getStreamThroughput)
-	SetStreamThroughputVerb = command("setstreamthroughput", 0, setStreamThroughput)
-	DecommissionVerb        = warningCommand("decommission", detached|reachable, decommission)
-	RemoveNodeVerb          = query("removenode", logged|detached, removeNode)
-	AssassinateVerb         = warningCommand("assassinate", detached|reachable, assassinate).offered("Forcefully remove a dead node without re-replicating any data. Use as a last resort if you cannot removenode")
+	JoinVerb            = command("join", detached|reachable, join)
+	ResumeBootstrapVerb = query("resumebootstrap", logged|lasting|reachable, resumeBootstrap)
+	MoveVerb            = command("move", detached|reachable, move)
+	CancelMoveVerb      = command("cancelmove", lasting|reachable, cancelMove)
+	RebuildVerb         = command("rebuild", detached|reachable, rebuild)
+	DecommissionVerb    = warningCommand("decommission", detached|reachable, decommission)
+	RemoveNodeVerb      = query("removenode", logged|detached, removeNode)
+	AssassinateVerb     = warningCommand("assassinate", detached|reachable, assassinate).offered("Forcefully remove a dead node without re-replicating any data. Use as a last resort if you cannot removenode")
 )
 
 // DecommissionArguments are the arguments of decommission.
@@ -126,28 +121,6 @@ type RebuildOptions struct {
 
 func rebuild(ctx context.Context, n Mover, a RebuildOptions) error {
 	return n.Rebuild(ctx, a)
-}
-
-// StreamThroughput names one of the four limits on outgoing streams, and gives its value.
-type StreamThroughput struct {
-	InterDC bool `json:"inter_dc"`
-	Entire  bool `json:"entire_sstables"`
-	// BytesPerSecond is the limit, or 0 for no limit. It is nil in a request that only reads the limit.
-	BytesPerSecond *int64 `json:"bytes_per_second,omitempty"`
-}
-
-func getStreamThroughput(_ context.Context, n Mover, a StreamThroughput) (StreamThroughput, error) {
-	a.BytesPerSecond = nil
-	a.BytesPerSecond = new(n.StreamThroughput(a))
-	return a, nil
-}
-
-func setStreamThroughput(_ context.Context, n Mover, a StreamThroughput) error {
-	if a.BytesPerSecond == nil || *a.BytesPerSecond < 0 {
-		return Argument("Invalid data rate: value must be non-negative")
-	}
-	n.StreamThroughput(a)
-	return nil
 }
 
 // Stream describes a running streaming session, as nodetool netstats shows it.

@@ -6,21 +6,14 @@ import (
 	"strings"
 )
 
-// Switches has the methods that change settings at run time.
+// Switches has the methods that turn services on and off, and change the levels of the log.
 type Switches interface {
-	// Setting returns the value of the named setting, which must belong to package tuning. SetSetting changes the value until the node
-	// restarts. A boolean setting has the value 1 for true.
-	Setting(name string) (int, error)
-	SetSetting(name string, value int) error
 	GossipRunning() bool
 	SwitchGossip(on bool) error
 	NativeRunning() bool
 	// SwitchNative starts or stops serving CQL clients. When stopping, it returns once the requests in flight are answered, or when ctx
 	// ends.
 	SwitchNative(ctx context.Context, on bool) error
-	// Timeout returns the timeout of the given kind in milliseconds. TimeoutKinds lists the kinds.
-	Timeout(kind string) (ms int64, err error)
-	SetTimeout(kind string, ms int64) error
 	// LogLevels returns the level of each logger by its name, including the logger ROOT.
 	LogLevels() map[string]string
 	// SetLogLevel sets a logger's level. If both arguments are empty, it resets the levels of all loggers.
@@ -35,12 +28,8 @@ var (
 	StatusBinaryVerb     = query("statusbinary", harmless, nativeRunning)
 	EnableBinaryVerb     = command("enablebinary", lasting, enableNative).offered("Reenable native transport (binary protocol)")
 	DisableBinaryVerb    = command("disablebinary", detached, disableNative).offered("Disable native transport (binary protocol)")
-	GetTimeoutVerb       = query("gettimeout", harmless, getTimeout)
-	SetTimeoutVerb       = command("settimeout", 0, setTimeout)
 	GetLoggingLevelsVerb = query("getlogginglevels", harmless, getLevels)
 	SetLoggingLevelVerb  = command("setlogginglevel", 0, setLevel)
-	GetSettingVerb       = query("getsetting", harmless, getSetting)
-	SetSettingVerb       = command("setsetting", 0, setSetting).offered("Change a setting until the next start; 1 is true")
 )
 
 // Running is the answer to statusgossip and statusbinary.
@@ -62,29 +51,6 @@ func nativeRunning(_ context.Context, n Switches, _ Nothing) (Running, error) {
 
 func enableNative(ctx context.Context, n Switches, _ Nothing) error {
 	return n.SwitchNative(ctx, true)
-}
-
-// TimeoutKinds are the names of timeouts. Source: org.apache.cassandra.tools.nodetool.GetTimeout.
-var TimeoutKinds = []string{
-	"read", "range", "write", "counterwrite", "cascontention", "truncate", "internodeconnect", "internodeuser", "internodestreaminguser", "misc",
-}
-
-// Timeout holds the name and the value of a timeout, for gettimeout and settimeout.
-type Timeout struct {
-	Kind string `json:"type"`
-	MS   int64  `json:"ms"`
-}
-
-func getTimeout(_ context.Context, n Switches, a Timeout) (Timeout, error) {
-	ms, err := n.Timeout(a.Kind)
-	return Timeout{a.Kind, ms}, err
-}
-
-func setTimeout(_ context.Context, n Switches, a Timeout) error {
-	if a.MS < 0 {
-		return Argument("timeout must be non-negative")
-	}
-	return n.SetTimeout(a.Kind, a.MS)
 }
 
 // LogLevels is the answer to getlogginglevels.
@@ -122,19 +88,4 @@ func disableNative(ctx context.Context, n Switches, a DisableArguments) error {
 		err = nil
 	}
 	return err
-}
-
-// Setting serves as both the arguments and the answer of getsetting and setsetting.
-type Setting struct {
-	Name  string `json:"name" param:"name"`
-	Value int    `json:"value" param:"value"`
-}
-
-func getSetting(_ context.Context, n Switches, a Setting) (_ Setting, err error) {
-	a.Value, err = n.Setting(a.Name)
-	return a, err
-}
-
-func setSetting(_ context.Context, n Switches, a Setting) error {
-	return n.SetSetting(a.Name, a.Value)
 }

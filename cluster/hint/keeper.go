@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -52,11 +53,11 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
-	o.Window = cmp.Or(o.Window, 3*time.Hour)
+	o.Window = cmp.Or(o.Window, time.Duration(tuning.HintWindow.Default))
 	o.FlushPeriod = cmp.Or(o.FlushPeriod, 10*time.Second)
 	o.FileBytes = cmp.Or(o.FileBytes, 128<<20)
 	o.BufferBytes = cmp.Or(o.BufferBytes, 64<<20)
-	o.Throttle = cmp.Or(o.Throttle, 1<<20)
+	o.Throttle = cmp.Or(o.Throttle, tuning.HintThrottle.Default)
 	return o
 }
 

@@ -3,24 +3,42 @@ package instance
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"maps"
-	"math"
-	"strconv"
+	"errors"
 	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/planner/access"
 )
 
 // authCaches lets nodetool change and clear the caches of roles.
 type authCaches struct {
 	roles *access.Manager
+	store *tuning.Store
+}
 
-	mu      sync.Mutex // held during a change
-	changed map[string]string
+// newAuthCaches binds the settings of the caches.
+func newAuthCaches(roles *access.Manager, store *tuning.Store) *authCaches {
+	var changing sync.Mutex // four settings share one policy
+	for c := range auth.CacheCount {
+		watch := func(s *tuning.Setting, edit func(p *auth.CachePolicy, number int)) {
+			store.Watch(s, func(number int) {
+				changing.Lock()
+				defer changing.Unlock()
+				p := roles.Policy(c)
+				edit(&p, number)
+				roles.SetPolicy(c, p)
+			})
+		}
+		of := tuning.AuthCaches[c]
+		watch(of.Validity, func(p *auth.CachePolicy, ms int) { p.Validity = time.Duration(ms) * time.Millisecond })
+		watch(of.UpdateInterval, func(p *auth.CachePolicy, ms int) { p.UpdateInterval = time.Duration(ms) * time.Millisecond })
+		watch(of.MaxEntries, func(p *auth.CachePolicy, n int) { p.MaxEntries = n })
+		watch(of.ActiveUpdate, func(p *auth.CachePolicy, on int) { p.ActiveUpdate = on == 1 })
+	}
+	return &authCaches{roles: roles, store: store}
 }
 
 // cacheNames identifies each auth cache by the name that nodetool uses for it.
@@ -29,11 +47,7 @@ var cacheNames = map[string]auth.Cache{
 	"PermissionsCache": auth.PermissionsCache, "CredentialsCache": auth.CredentialsCache,
 }
 
-func (a *authCaches) settings() map[string]string {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return maps.Clone(a.changed)
-}
+func (*authCaches) settings() map[string]string { return nil }
 
 func (a *authCaches) verbs() []admin.Handler {
 	invalidate := func(v admin.Verb[admin.Roles, admin.Nothing], c auth.Cache) admin.Handler {
@@ -65,26 +79,23 @@ func (a *authCaches) set(_ context.Context, x admin.AuthCache) error {
 	if !ok {
 		return admin.Argument("Unknown cache name: %s", x.Name)
 	}
-	for _, n := range []*int{x.ValidityMS, x.UpdateMS, x.MaxEntries} {
-		if n != nil && uint(*n) > math.MaxInt32 {
+	of, values := tuning.AuthCaches[c], tuning.Values{}
+	numbers := []*int{x.ValidityMS, x.UpdateMS, x.MaxEntries}
+	for i, s := range []*tuning.Setting{of.Validity, of.UpdateInterval, of.MaxEntries} {
+		switch n := numbers[i]; {
+		case n == nil:
+		case !s.Allows(int64(*n)):
 			return admin.Argument("%d is out of range", *n)
+		default:
+			values[s] = s.Value(int64(*n))
 		}
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	p, name := a.roles.Policy(c), c.String()
-	if n := x.ValidityMS; n != nil {
-		p.Validity, a.changed[name+"_validity"] = time.Duration(*n)*time.Millisecond, fmt.Sprint(*n, "ms")
-	}
-	if n := x.UpdateMS; n != nil {
-		p.UpdateInterval, a.changed[name+"_update_interval"] = time.Duration(*n)*time.Millisecond, fmt.Sprint(*n, "ms")
-	}
-	if n := x.MaxEntries; n != nil {
-		p.MaxEntries, a.changed[name+"_cache_max_entries"] = *n, strconv.Itoa(*n)
-	}
 	if on := x.ActiveUpdate; on != nil {
-		p.ActiveUpdate, a.changed[name+"_cache_active_update"] = *on, strconv.FormatBool(*on)
+		values[of.ActiveUpdate] = tuning.Bit(*on)
 	}
-	a.roles.SetPolicy(c, p)
-	return nil
+	var err error
+	for s, value := range values {
+		err = errors.Join(err, a.store.Set(s, value))
+	}
+	return err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -187,14 +188,15 @@ func divide(cfg *config.Config, m machine) (Budget, error) {
 // that is given explicitly is kept.
 func (b *Budget) sizeBackground(cfg *config.Config, m machine) {
 	scale := int(m.scale(b.limit, backgroundStep))
-	b.compactors, b.flushWriters, b.compactionBytes = cfg.ConcurrentCompactors, cfg.MemtableFlushWriters, cfg.CompactionBytes
+	b.compactors, b.flushWriters = int(cfg.Tuning.Of(tuning.Compactors)), cfg.MemtableFlushWriters
+	b.compactionBytes = cfg.Tuning.Of(tuning.CompactionThroughput)
 	if b.compactors <= 0 {
 		b.compactors = min(max(m.cores, 2), max(maxCompactors, scale*maxCompactors/2), int(max(b.limit/compactionPart/compactionCost, 1)))
 	}
 	if cfg.Given["memtable_flush_writers"] == "" {
 		b.flushWriters *= scale
 	}
-	if cfg.Given["compaction_throughput"] == "" {
+	if cfg.Given[tuning.CompactionThroughput.Name] == "" {
 		b.compactionBytes *= int64(scale)
 	}
 }

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/pulse"
 )
 
@@ -51,7 +53,24 @@ func (g *guardrails) checkDisks() {
 	g.SetDisks(g.node.Gossiper.ExchangeDisks(own))
 }
 
-func (g *guardrails) settings() map[string]string {
+// bind lets nodetool setsetting change the guardrails, and system_views.settings show them.
+func (g *guardrails) bind(settings *tuning.Store) {
+	for _, s := range guardrail.Settings {
+		settings.BindText(s.Name, tuning.TextOwner{
+			Get: func() string { return g.Config().Get(s) },
+			Set: func(text string) error {
+				if s.Category() == "flags" && (text == "0" || text == "1") {
+					text = strconv.FormatBool(text == "1")
+				}
+				return g.set(context.Background(), admin.Guardrails{Settings: map[string]string{s.Name: text}})
+			},
+		})
+	}
+}
+
+func (*guardrails) settings() map[string]string { return nil }
+
+func (g *guardrails) values() map[string]string {
 	all, c := map[string]string{}, g.Config()
 	for _, s := range guardrail.Settings {
 		all[s.Name] = c.Get(s)
@@ -62,7 +81,7 @@ func (g *guardrails) settings() map[string]string {
 func (g *guardrails) verbs() []admin.Handler {
 	return []admin.Handler{
 		admin.GetGuardrailsConfigVerb.By(func(context.Context, admin.Nothing) (admin.Guardrails, error) {
-			return admin.Guardrails{Settings: g.settings()}, nil
+			return admin.Guardrails{Settings: g.values()}, nil
 		}),
 		admin.Do(admin.SetGuardrailsConfigVerb, g.set),
 	}

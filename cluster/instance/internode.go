@@ -20,7 +20,7 @@ func connections(c *config.Internode, p *cluster.PeerOptions, log *slog.Logger) 
 	p.Limits = messaging.Limits{
 		Send: c.SendBytes, SendPeer: c.SendPeerBytes, SendAll: c.SendAllBytes,
 		Receive: c.ReceiveBytes, ReceivePeer: c.ReceivePeerBytes, ReceiveAll: c.ReceiveAllBytes,
-		MaxMessage: int(c.MaxMessageBytes), ConnectTimeout: c.ConnectTimeout, UserTimeout: c.UserTimeout,
+		MaxMessage: int(c.MaxMessageBytes),
 		SendBuffer: int(c.SendBufferBytes), ReceiveBuffer: int(c.ReceiveBufferBytes),
 	}
 	if p.Compression, err = scope(c.Compression); err != nil {

@@ -47,8 +47,5 @@ func settingsInForce(cfg *config.Config, b *Budget) map[string]string {
 	if b.flushWriters != cfg.MemtableFlushWriters {
 		all["memtable_flush_writers"] = fmt.Sprint(b.flushWriters)
 	}
-	if b.compactionBytes != cfg.CompactionBytes {
-		all["compaction_throughput"] = mib(b.compactionBytes) + "/s"
-	}
 	return all
 }

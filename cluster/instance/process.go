@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -44,7 +43,7 @@ func newProcess(cfg *config.Config, f *Options, native *nativeTransport, node *c
 }
 
 func (p *process) settings() map[string]string {
-	all := map[string]string{"native_transport_allow_older_protocols": strconv.FormatBool(!p.native.onlyV5.Load())}
+	all := map[string]string{}
 	if seeds := *p.seeds.Load(); len(seeds) > 0 {
 		all["seed_provider"] = strings.Join(seeds, ",")
 	}
@@ -52,17 +51,12 @@ func (p *process) settings() map[string]string {
 }
 
 func (p *process) verbs() []admin.Handler {
-	do := func(v admin.Verb[admin.Nothing, admin.Nothing], f func()) admin.Handler {
-		return admin.Do(v, func(context.Context, admin.Nothing) error {
-			f()
-			return nil
-		})
-	}
 	return []admin.Handler{
 		admin.ClientStatsVerb.By(p.clientStats),
-		do(admin.ClearClientHistoryVerb, p.native.history.Clear),
-		do(admin.EnableOldProtocolVersionsVerb, func() { p.native.onlyV5.Store(false) }),
-		do(admin.DisableOldProtocolVersionsVerb, func() { p.native.onlyV5.Store(true) }),
+		admin.Do(admin.ClearClientHistoryVerb, func(context.Context, admin.Nothing) error {
+			p.native.history.Clear()
+			return nil
+		}),
 		admin.GetSeedsVerb.By(p.remote),
 		admin.ReloadSeedsVerb.By(p.reloadSeeds),
 		admin.GCStatsVerb.By(p.gcStats),

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster"
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/internal/seeds"
@@ -94,22 +93,20 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 		Partitioner: partitioner, Internode: known, Native: advertised, Listen: at, MaterializedViews: cfg.MaterializedViews, DefaultIndex: cfg.DefaultIndex, Snitch: cfg.Snitch,
 		Log:       log,
 		Snapshots: cluster.SnapshotOptions{Auto: cfg.AutoSnapshot, AutoTTL: cfg.AutoSnapshotTTL},
-		Timeouts: cluster.Timeouts{
-			Read: cfg.ReadTimeout, Range: cfg.RangeTimeout, Write: cfg.WriteTimeout, Counter: cfg.CounterTimeout,
-			CAS: cfg.CASTimeout, Truncate: cfg.TruncateTimeout, Misc: cfg.RequestTimeout,
-		},
+		Tuning:    maps.Clone(cfg.Tuning),
 	}
 	o.ScanCores = int(max(b.work/longReadCost, 1)) + 1
 	o.KeepTokens, o.FailWrites = f.KeepTokens, f.FailWrites
 	o.ChecksLogins = cfg.Authenticator != "AllowAllAuthenticator"
 	o.Tables, o.TraceTTL = cfg.Tables, cfg.Clients.TraceTTL
 	o.Storage.Guardrails = guardrail.New(cfg.Guardrails, log)
-	if o.Tuning = maps.Clone(cfg.Tuning); cfg.ColumnIndexBytes > 0 {
-		o.Tuning[tuning.ColumnIndexSize] = int(cfg.ColumnIndexBytes >> 10)
+	for s, timeout := range tuning.TimeoutFields(&o.Timeouts) {
+		*timeout = cfg.Tuning.Duration(s)
 	}
 	s := &cfg.Streaming
-	o.PurgeByTime, o.Streams = s.TombstoneGC == "timeout", stream.Settings{
-		Throughput: [...]int64{s.Outbound, s.InterDC, s.EntireOutbound, s.EntireInterDC}, NoEntire: !s.Entire, Connections: s.Connections, KeepAlive: s.KeepAlive,
+	o.PurgeByTime, o.Streams = s.TombstoneGC == "timeout", stream.Settings{NoEntire: !s.Entire, Connections: s.Connections, KeepAlive: s.KeepAlive}
+	for i, rate := range tuning.StreamRates {
+		o.Streams.Throughput[i] = cfg.Tuning.Of(rate)
 	}
 	if !s.JoinRing && len(cfg.Seeds) == 0 {
 		return nil, ConfigError{errors.New("join_ring: false needs the seeds of a cluster")}
@@ -120,8 +117,6 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 	if cfg.StayInDefaultRack && cfg.StableName == "" {
 		return nil, ConfigError{errors.New("stay_in_default_rack needs a stable_name")}
 	}
-	hints := cfg.Internode.Hints
-	o.Handoff = admin.Handoff{Running: hints.Enabled, WindowMS: cmp.Or(hints.Window, 3*time.Hour).Milliseconds()}
 	switch {
 	case f.FS != nil:
 		o.FS, o.Dir = f.FS, "data"
@@ -191,14 +186,15 @@ func isMember(o *cluster.Options) bool {
 func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *slog.Logger) (*cluster.PeerOptions, error) {
 	p := &cluster.PeerOptions{
 		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName, StayInDefaultRack: cfg.StayInDefaultRack,
-		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints),
+		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints, cfg.Tuning),
 		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair, StayOutside: !cfg.Streaming.JoinRing, EnterLater: true,
-		UnsyncedVotes: !cfg.Internode.SyncVotes, ServeWhenSick: !cfg.Internode.RefuseWhenSick,
+		ServeWhenSick:      !cfg.Internode.RefuseWhenSick,
 		FullRepairInterval: cmp.Or(cfg.Internode.FullRepairInterval, -1),
 	}
 	if err := connections(&cfg.Internode, p, log); err != nil {
 		return nil, ConfigError{err}
 	}
+	p.Limits.ConnectTimeout, p.Limits.UserTimeout = cfg.Tuning.Duration(tuning.ConnectTimeout), cfg.Tuning.Duration(tuning.UserTimeout)
 	list := seeds.New(own, net.DefaultResolver.LookupNetIP, log)
 	if err := list.Set(cfg.Seeds); err != nil {
 		return nil, ConfigError{err}
@@ -238,10 +234,10 @@ func peerAddress(s string, port int) (netip.AddrPort, error) {
 }
 
 // hintOptions converts the hint settings. "No throttle" is 0 in the settings and negative in the options.
-func hintOptions(h *config.Hints) hint.Options {
+func hintOptions(h *config.Hints, v tuning.Values) hint.Options {
 	o := hint.Options{
-		Dir: h.Dir, Window: h.Window, FlushPeriod: h.FlushPeriod, FileBytes: h.FileBytes, MaxBytes: h.PerHostBytes,
-		Throttle: h.Throttle, Disabled: !h.Enabled,
+		Dir: h.Dir, Window: v.Duration(tuning.HintWindow), FlushPeriod: h.FlushPeriod, FileBytes: h.FileBytes, MaxBytes: h.PerHostBytes,
+		Throttle: v.Of(tuning.HintThrottle), Disabled: !v.On(tuning.HintedHandoff),
 	}
 	o.Throttle = cmp.Or(o.Throttle, -1)
 	return o
@@ -253,7 +249,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 		CommitLogDir: cfg.CommitlogDir, Sync: mode, SyncPeriod: cfg.CommitlogSyncPeriod, GroupWindow: cfg.CommitlogGroupWindow,
 		SegmentSize: int(cfg.CommitlogSegmentBytes), MaxMutation: int(cfg.MaxMutationBytes), LogSpace: cfg.CommitlogTotalBytes,
 		MemtableSpace: b.memtables, CleanupThreshold: cfg.MemtableCleanupThreshold, FlushWriters: b.flushWriters,
-		ColumnIndexSize: int(cfg.ColumnIndexBytes), CacheSize: b.cache, RowCacheSize: cfg.RowCacheBytes, Compaction: compactionOptions(cfg, b),
+		ColumnIndexSize: int(max(cfg.Tuning.Of(tuning.ColumnIndexSize), 0)), CacheSize: b.cache, RowCacheSize: cfg.RowCacheBytes, Compaction: compactionOptions(cfg, b),
 		SSTableMemory: b.sstables,
 		SavedCaches:   savedcache.Options{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
 		Memory:        ram.NewPool(b.work).PacedBy(b.pace),
@@ -300,14 +296,16 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	passwords, _ := cfg.Logins()
 	roles := access.New(access.Options{
 		Backend: node.Backend(), Partitioner: node.Partitioner(), Passwords: passwords, Datacenter: cfg.DC, Log: native.log,
-		Authorize: cfg.Authorizer == "CassandraAuthorizer", Settings: cfg.Access, Datacenters: node.Datacenters,
+		Authorize: cfg.Authorizer == "CassandraAuthorizer", Settings: cfg.Access.WithCaches(cfg.Tuning), Datacenters: node.Datacenters,
 		First: access.FirstRole{Name: cfg.Superuser.Name, Password: cfg.Superuser.Password},
 	})
 	rails := &guardrails{Rails: native.controls.rails, node: node}
+	settings := node.Settings.Tuning()
+	rails.bind(settings)
 	rails.checkDisks()
 	tasks.Go(func() { rails.watchDisks(ctx) })
 	native.controls.parts = append(native.controls.parts, rails, certificateFiles{native.certs, native.adminCerts, node},
-		cidrGroups{roles}, queryControl{native}, &authCaches{roles: roles, changed: map[string]string{}})
+		cidrGroups{roles}, queryControl{native}, newAuthCaches(roles, settings))
 	sessions := session.New(session.Options{
 		Access: roles, Backend: node.Backend(), Partitioner: node.Partitioner(), Migration: native.migration, Feeds: node.Feeds,
 		Waits: func(write bool) bool {
@@ -329,7 +327,8 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	})
 	native.sessions, native.roles = sessions, roles
 	node.Proxy.DiskWaits().OnStall(native.relieve)
-	native.onlyV5.Store(!cfg.OlderProtocols)
+	native.onlyV5.Store(!cfg.Tuning.On(tuning.OlderProtocols))
+	settings.Watch(tuning.OlderProtocols, func(on int) { native.onlyV5.Store(on == 0) })
 	native.options = server.Options{
 		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads,
 		Handler: sessions, Scheduler: node.Scheduler(), FlushLog: node.FlushLog, Refusal: node.Health.Refusal, Failed: node.Health.Failed, Logger: native.log,

@@ -53,7 +53,11 @@ func putOldNames(name, value string, put func(name, value string) bool) {
 		n *= units[unit]
 	}
 	for suffix, factor := range oldSuffixes {
-		put(name+suffix, strconv.FormatInt(n/factor, 10))
+		old := n / factor
+		if suffix == "_megabits_per_sec" && n%factor >= factor/2 { // megabits are rounded to the nearest number
+			old++
+		}
+		put(name+suffix, strconv.FormatInt(old, 10))
 	}
 	if old, ok := oldNames[name]; ok {
 		put(old.name, strconv.FormatInt(n/old.unit+old.offset, 10))

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/tuning"
 )
 
 // CachePolicy says how long roles, permissions or credentials are cached.
@@ -48,6 +49,16 @@ type Settings struct {
 
 // DefaultSettings returns Cassandra's defaults.
 func DefaultSettings() Settings {
-	p := CachePolicy{Validity: 2 * time.Second, MaxEntries: 1000}
-	return Settings{Caches: [...]CachePolicy{p, p, p}, ReadLevel: cql.LocalQuorum, WriteLevel: cql.EachQuorum, CIDRRefresh: 5 * time.Minute}
+	return Settings{ReadLevel: cql.LocalQuorum, WriteLevel: cql.EachQuorum, CIDRRefresh: 5 * time.Minute}.WithCaches(nil)
+}
+
+// WithCaches returns the settings with the configured policies of the caches.
+func (s Settings) WithCaches(v tuning.Values) Settings {
+	for i, c := range tuning.AuthCaches {
+		s.Caches[i] = CachePolicy{
+			Validity: v.Duration(c.Validity), UpdateInterval: v.Duration(c.UpdateInterval),
+			MaxEntries: int(v.Of(c.MaxEntries)), ActiveUpdate: v.On(c.ActiveUpdate),
+		}
+	}
+	return s
 }

@@ -13,7 +13,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/auth"
 )
 
 // These are the class names of the supported authenticators.
@@ -91,22 +90,6 @@ func accessSettings() []setting {
 		truth("history_enabled", func(c *Config) *bool { return &c.History }),
 		encryption("admin_encryption_options", func(c *Config) *Encryption { return &c.AdminEncryption }),
 		atLeast(0, "native_transport_max_auth_threads", func(c *Config) *int { return &c.Clients.ParallelLogins }),
-	}
-	for i := range auth.CacheCount {
-		name := i.String()
-		update := duration(name+"_update_interval", name+"_update_interval_in_ms", func(c *Config) *time.Duration { return &c.Access.Caches[i].UpdateInterval })
-		set := update.set
-		update.set = func(c *Config, v *yaml.Node, old bool) error {
-			// Under the old name, -1 means that the interval is not set.
-			if old && v.Value == "-1" {
-				return nil
-			}
-			return set(c, v, old)
-		}
-		list = append(list, update,
-			duration(name+"_validity", name+"_validity_in_ms", func(c *Config) *time.Duration { return &c.Access.Caches[i].Validity }),
-			atLeast(0, name+"_cache_max_entries", func(c *Config) *int { return &c.Access.Caches[i].MaxEntries }),
-			truth(name+"_cache_active_update", func(c *Config) *bool { return &c.Access.Caches[i].ActiveUpdate }))
 	}
 	return list
 }

@@ -84,12 +84,8 @@ type Config struct {
 	MemtableOffheapBytes     int64
 	MemtableCleanupThreshold float64 // 0 means 0.5
 	MemtableFlushWriters     int
-	CompactionBytes          int64 // per second, 0 means no limit
-	// ConcurrentCompactors limits parallel compactions. With 0 the limit is the number of processors, kept between 2 and 8.
-	ConcurrentCompactors int
-	CompactionBacklog    int // compaction_backlog_limit; 0 means no limit
-	AutoCompaction       bool
-	ColumnIndexBytes     int64 // 0 means 64 KiB
+	CompactionBacklog        int // compaction_backlog_limit; 0 means no limit
+	AutoCompaction           bool
 	// FileCacheBytes and KeyCacheBytes add up to the size of the cache for SSTable data. If both are 0, the size is a share of the memory
 	// limit.
 	FileCacheBytes int64
@@ -97,25 +93,19 @@ type Config struct {
 	RowCacheBytes  int64  // 0 means none
 	SavedCachesDir string // "" means a folder in DataDir
 	// KeyCacheSavePeriod and RowCacheSavePeriod say how often each cache is saved. 0 means never.
-	KeyCacheSavePeriod        time.Duration
-	RowCacheSavePeriod        time.Duration
-	ReadTimeout, RangeTimeout time.Duration
-	WriteTimeout              time.Duration
-	CounterTimeout            time.Duration
-	CASTimeout                time.Duration
-	TruncateTimeout           time.Duration
-	RequestTimeout            time.Duration
-	BatchWarnBytes            int64
-	BatchFailBytes            int64
-	UnloggedBatchPartitions   int
-	TombstonesWarn            int // per read; -1 means no limit
-	TombstonesFail            int
-	MaxFrameBytes             int64
+	KeyCacheSavePeriod      time.Duration
+	RowCacheSavePeriod      time.Duration
+	BatchWarnBytes          int64
+	BatchFailBytes          int64
+	UnloggedBatchPartitions int
+	TombstonesWarn          int // per read; -1 means no limit
+	TombstonesFail          int
+	MaxFrameBytes           int64
 	// RequestBytes limits the total size of the requests in flight. With 0 the limit is a share of the memory limit.
 	RequestBytes             int64
-	MaxConnections           int // -1: no limit
-	MaxConnectionsPerIP      int // -1: no limit
-	Tuning                   tuning.Values
+	MaxConnections           int           // -1: no limit
+	MaxConnectionsPerIP      int           // -1: no limit
+	Tuning                   tuning.Values // the settings that package tuning declares
 	MaterializedViews        bool
 	DefaultIndex             string // default class for CREATE INDEX without USING; "" means regular indexes
 	StorageCompatibilityMode string // CASSANDRA_4, UPGRADING or NONE
@@ -131,7 +121,6 @@ type Config struct {
 	Tables                   schema.Defaults
 	Logs                     Logs
 	Functions                Functions
-	OlderProtocols           bool // support versions 3 and 4 of the native protocol
 	// Given holds the original text of each supported setting that was set. The key is the setting's current name, even if an old name was
 	// used.
 	Given map[string]string
@@ -154,14 +143,13 @@ type Config struct {
 // Default returns the settings of a node without configuration. They are the values in Cassandra's default cassandra.yaml, with loopback
 // addresses. Some packages can be used without a Config and so declare their own defaults. Default takes those values from there.
 func Default() *Config {
-	timeouts := cql.Timeouts{}.WithDefaults()
 	return &Config{
 		Tables:      schema.Defaults{Dialect: cql.Dialect5},
 		ClusterName: "Test Cluster", NumTokens: 16, TokensForRF: cluster.DefaultTokensForRF, Partitioner: "org.apache.cassandra.dht.Murmur3Partitioner",
 		ListenAddress: "127.0.0.1", RPCAddress: "127.0.0.1", NativePort: 9042, StoragePort: 7000, AutoBootstrap: true, PhiConvictThreshold: 8,
 		Internode: Internode{
-			Compression: "dc", BatchlogStrategy: "dynamic_remote", Hints: Hints{Enabled: true, Throttle: 1 << 20}, AutoRepair: true,
-			SyncVotes: true, RefuseWhenSick: true,
+			Compression: "dc", BatchlogStrategy: "dynamic_remote", AutoRepair: true,
+			RefuseWhenSick:     true,
 			FullRepairInterval: cluster.DefaultFullRepair,
 		},
 		Streaming: defaultStreaming,
@@ -169,14 +157,12 @@ func Default() *Config {
 		DiskPolicy: "ignore", CommitPolicy: "stop",
 		Authenticator: "AllowAllAuthenticator", Authorizer: "AllowAllAuthorizer", Access: auth.DefaultSettings(), Superuser: Superuser{Name: "cassandra"},
 		CommitlogSync: "periodic", CommitlogSyncPeriod: commitlog.DefaultPeriod, CommitlogGroupWindow: 10 * time.Millisecond,
-		CommitlogSegmentBytes: commitlog.DefaultSegmentSize, MemtableFlushWriters: storage.DefaultFlushWriters, CompactionBytes: 64 << 20, CompactionBacklog: 40, AutoCompaction: true,
-		ReadTimeout: timeouts.Read, RangeTimeout: timeouts.Range, WriteTimeout: timeouts.Write, CounterTimeout: timeouts.Counter,
-		CASTimeout: timeouts.CAS, TruncateTimeout: timeouts.Truncate, RequestTimeout: timeouts.Misc,
+		CommitlogSegmentBytes: commitlog.DefaultSegmentSize, MemtableFlushWriters: storage.DefaultFlushWriters, CompactionBacklog: 40, AutoCompaction: true,
 		BatchWarnBytes: 5 << 10, BatchFailBytes: 50 << 10, UnloggedBatchPartitions: 10, TombstonesWarn: 1000, TombstonesFail: 100000,
 		MaxFrameBytes: 16 << 20, MaxConnections: -1, MaxConnectionsPerIP: -1, Tuning: tuning.Values{},
 		StorageCompatibilityMode: "CASSANDRA_4", ExpirationOverflow: "REJECT", UseStatementsEnabled: true, PreparedStatementsBytes: 10 << 20,
 		AutoSnapshot: true, KeyCacheSavePeriod: 4 * time.Hour,
-		Given: map[string]string{}, from: map[string]string{}, OlderProtocols: true, Guardrails: guardrail.Default(), Clients: defaultClients, Logs: defaultLogs,
+		Given: map[string]string{}, from: map[string]string{}, Guardrails: guardrail.Default(), Clients: defaultClients, Logs: defaultLogs,
 		Functions: defaultFunctions, Console: true, History: true,
 	}
 }
@@ -346,5 +332,5 @@ func (c *Config) Check() error {
 	case c.MemtableCleanupThreshold != 0 && (c.MemtableCleanupThreshold < 0.01 || c.MemtableCleanupThreshold > 0.99):
 		return refuse("memtable_cleanup_threshold", "memtable_cleanup_threshold must be >= 0.01 and <= 0.99, but was %v", c.MemtableCleanupThreshold)
 	}
-	return cmp.Or(c.checkEncryption(), c.Guardrails.Check(c.Tuning.Of(tuning.DefaultKeyspaceRF)))
+	return cmp.Or(c.checkEncryption(), c.Guardrails.Check(int(c.Tuning.Of(tuning.DefaultKeyspaceRF))))
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/tuning"
 )
 
 func load(t *testing.T, text string, strict bool) (*Config, []string, error) {
@@ -30,7 +32,7 @@ func TestNewAndOldNames(t *testing.T) {
 		if err != nil || len(w) > 0 {
 			t.Fatalf("%q: %v, %v", text, w, err)
 		}
-		if c.CommitlogSync != "batch" || c.CommitlogSegmentBytes != 16<<20 || c.ReadTimeout != 7*time.Second || c.BatchWarnBytes != 9<<10 {
+		if c.CommitlogSync != "batch" || c.CommitlogSegmentBytes != 16<<20 || c.Tuning.Duration(tuning.ReadTimeout) != 7*time.Second || c.BatchWarnBytes != 9<<10 {
 			t.Errorf("%q: %+v", text, c)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/helenusdb/helenus/cql/tuning"
 )
 
 // TestValuesOfYAML11 checks that values have the same meaning as in Cassandra, which uses YAML 1.1.
@@ -167,8 +169,8 @@ func TestNeverLessSecurity(t *testing.T) {
 
 func TestAliases(t *testing.T) {
 	c, w, err := load(t, "x: &x {num_tokens: 2, cluster_name: a}\nread_request_timeout: &t 7s\nwrite_request_timeout: *t\nnum_tokens: 4\n<<: [*x]\n", true)
-	if err != nil || len(w) > 0 || c.WriteTimeout.Seconds() != 7 || c.NumTokens != 4 || c.ClusterName != "a" {
-		t.Errorf("%v, %d, %q, %q, %v", c.WriteTimeout, c.NumTokens, c.ClusterName, w, err)
+	if err != nil || len(w) > 0 || c.Tuning.Duration(tuning.WriteTimeout).Seconds() != 7 || c.NumTokens != 4 || c.ClusterName != "a" {
+		t.Errorf("%v, %d, %q, %q, %v", c.Tuning.Duration(tuning.WriteTimeout), c.NumTokens, c.ClusterName, w, err)
 	}
 	text := "a: &a [1]\n"
 	for name := 'b'; name <= 'z'; name++ {

@@ -18,24 +18,21 @@ type Internode struct {
 	ReceiveBytes, ReceivePeerBytes, ReceiveAllBytes int64
 	MaxMessageBytes                                 int64
 	SendBufferBytes, ReceiveBufferBytes             int64
-	ConnectTimeout, UserTimeout                     time.Duration
 	Encryption                                      Encryption
 	SecretFile                                      string
 	SecretOptional                                  bool // nodes without the secret are accepted too
 	Hints                                           Hints
 	BatchlogStrategy                                string
 	AutoRepair                                      bool // nodes schedule their own repairs
-	SyncVotes, RefuseWhenSick                       bool
+	RefuseWhenSick                                  bool
 	FullRepairInterval                              time.Duration // auto_repair_full_interval
 }
 
 // Hints holds the settings for hinted handoff.
 type Hints struct {
-	Enabled                 bool
 	Dir                     string // "" means a folder in DataDir
-	Window, FlushPeriod     time.Duration
+	FlushPeriod             time.Duration
 	FileBytes, PerHostBytes int64 // a PerHostBytes of 0 means no limit
-	Throttle                int64 // bytes per second to each node; 0 means no limit
 	DisabledDCs             []string
 }
 
@@ -54,26 +51,18 @@ var internodeSettings = []setting{
 		func(c *Config) *int64 { return &c.Internode.SendBufferBytes }),
 	inBytes("internode_socket_receive_buffer_size", "internode_recv_buff_size_in_bytes",
 		func(c *Config) *int64 { return &c.Internode.ReceiveBufferBytes }),
-	duration("internode_tcp_connect_timeout", "internode_tcp_connect_timeout_in_ms",
-		func(c *Config) *time.Duration { return &c.Internode.ConnectTimeout }),
-	duration("internode_tcp_user_timeout", "internode_tcp_user_timeout_in_ms",
-		func(c *Config) *time.Duration { return &c.Internode.UserTimeout }),
 	choice("batchlog_endpoint_strategy", func(c *Config) *string { return &c.Internode.BatchlogStrategy }, "",
 		"random_remote", "prefer_local", "dynamic_remote", "dynamic"),
-	truth("sync_conditional_writes", func(c *Config) *bool { return &c.Internode.SyncVotes }),
 	truth("refuse_clients_when_sick", func(c *Config) *bool { return &c.Internode.RefuseWhenSick }),
-	truth("hinted_handoff_enabled", func(c *Config) *bool { return &c.Internode.Hints.Enabled }),
 	{name: "hinted_handoff_disabled_datacenters", set: func(c *Config, v *yaml.Node, _ bool) error {
 		dcs, err := words(v)
 		c.Internode.Hints.DisabledDCs = dcs
 		return err
 	}},
 	text("hints_directory", func(c *Config) *string { return &c.Internode.Hints.Dir }),
-	duration("max_hint_window", "max_hint_window_in_ms", func(c *Config) *time.Duration { return &c.Internode.Hints.Window }),
 	duration("hints_flush_period", "hints_flush_period_in_ms", func(c *Config) *time.Duration { return &c.Internode.Hints.FlushPeriod }),
 	size("max_hints_file_size", "max_hints_file_size_in_mb", "MiB", func(c *Config) *int64 { return &c.Internode.Hints.FileBytes }),
 	size("max_hints_size_per_host", "max_hints_size_per_host_in_mb", "MiB", func(c *Config) *int64 { return &c.Internode.Hints.PerHostBytes }),
-	size("hinted_handoff_throttle", "hinted_handoff_throttle_in_kb", "KiB", func(c *Config) *int64 { return &c.Internode.Hints.Throttle }),
 	// As in Cassandra 6, this setting is a block: auto_repair: {enabled: false}. The short form auto_repair: false has the same effect.
 	{name: "auto_repair", set: func(c *Config, v *yaml.Node, _ bool) error {
 		if v.Kind == yaml.MappingNode {

@@ -1,29 +1,74 @@
 package config
 
 import (
+	"fmt"
+	"strings"
+
 	"go.yaml.in/yaml/v3"
 
 	"github.com/helenusdb/helenus/cql/tuning"
 )
 
-// liveSettings returns the settings of package tuning that are plain numbers or booleans. These settings can also be changed while the
-// node runs.
-func liveSettings() (list []setting) {
-	for _, s := range tuning.All {
-		if s.Unit != "" {
-			continue
+// tuned returns the form in cassandra.yaml of a setting that package tuning declares. The value goes to Config.Tuning.
+func tuned(t *tuning.Setting) setting {
+	s := setting{name: t.Name, old: t.Old, unit: t.Unit(), help: t.Help}
+	s.set = func(c *Config, v *yaml.Node, old bool) error {
+		// Under the old name, -1 means that the interval is not set.
+		if old && v.Value == "-1" && strings.HasSuffix(t.Name, "_update_interval") {
+			return nil
 		}
-		list = append(list, setting{name: s.Name, shown: func(c *Config) string { return s.Text(c.Tuning.Of(s)) }, set: func(c *Config, v *yaml.Node, _ bool) (err error) {
-			if s.Most > 1 {
-				c.Tuning[s], err = parseWhole(v)
-				return err
-			}
-			on, err := parseTruth(v)
-			if c.Tuning[s] = 0; on {
-				c.Tuning[s] = 1
-			}
-			return err
-		}})
+		value, err := parseTuned(t, v, old)
+		if err == nil {
+			c.Tuning[t] = value
+		}
+		return err
 	}
-	return list
+	units := map[tuning.Kind][]unit{tuning.Duration: timeUnits, tuning.Size: sizeUnits, tuning.Rate: rateUnits}[t.Kind]
+	s.value = func(c *Config) string {
+		switch value := c.Tuning.Of(t); {
+		case value < t.Least: // the node chooses the value
+			return ""
+		case units == nil:
+			return t.Text(value)
+		default:
+			return withUnit(value, units)
+		}
+	}
+	if units == nil || inMegabits(t) {
+		s.unit, s.shown = "", s.value
+	}
+	return s
+}
+
+// inMegabits reports whether the number under a setting's old name is in megabits per second.
+func inMegabits(t *tuning.Setting) bool { return strings.HasSuffix(t.Old, "_megabits_per_sec") }
+
+func parseTuned(t *tuning.Setting, v *yaml.Node, old bool) (int64, error) {
+	text := v.Value
+	switch {
+	case old && inMegabits(t):
+		megabits, err := parseRate(text + "B/s")
+		return min(megabits, 1<<31) * 125_000, err
+	case old && t.Kind == tuning.Duration:
+		text = strings.TrimSuffix(text, ".0") + t.Unit()
+	case old:
+		text += t.Unit()
+	}
+	switch t.Kind {
+	case tuning.Truth:
+		on, err := parseTruth(v)
+		return tuning.Bit(on), err
+	case tuning.Duration:
+		d, err := parseDuration(text)
+		return int64(d), err
+	case tuning.Size:
+		return parseSize(text)
+	case tuning.Rate:
+		return parseRate(text)
+	}
+	n, err := parseWhole(v)
+	if err == nil && int64(n) < t.Least && t.TooLow != "" {
+		err = fmt.Errorf(t.TooLow, n)
+	}
+	return int64(n), err
 }

@@ -34,7 +34,7 @@ func WritePage(w io.Writer) error {
 		if value != "" {
 			value = "`" + value + "`"
 		}
-		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", name, value, text+formerly(s))
+		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", name, value, text+s.help+formerly(s))
 	}
 	writeThresholds(&page, def)
 	writeIgnored(&page)

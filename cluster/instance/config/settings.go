@@ -13,11 +13,15 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // setting is a supported setting.
 type setting struct {
 	name string
+	// help describes the setting in the manual.
+	help string
 	// The field "old" is the name that the setting had before Cassandra 4.1. Under that name, the value is a plain number. The field
 	// "unit" gives the unit of that number, such as "ms" or "KiB".
 	old, unit string
@@ -105,26 +109,10 @@ var settings = slices.Concat([]setting{
 		c.MemtableCleanupThreshold, err = parseNumber(v)
 		return err
 	}},
-	rate("compaction_throughput", "compaction_throughput_mb_per_sec", "MiB/s", func(c *Config) *int64 { return &c.CompactionBytes }),
-	{name: "concurrent_compactors", set: func(c *Config, v *yaml.Node, old bool) error {
-		err := number("", func(c *Config) *int { return &c.ConcurrentCompactors }).set(c, v, old)
-		if err == nil && c.ConcurrentCompactors <= 0 {
-			return fmt.Errorf("concurrent_compactors should be strictly greater than 0, but was %d", c.ConcurrentCompactors)
-		}
-		return err
-	}},
 	number("compaction_backlog_limit", func(c *Config) *int { return &c.CompactionBacklog }),
 	truth("autocompaction_on_startup_enabled", func(c *Config) *bool { return &c.AutoCompaction }),
 	number("memtable_flush_writers", func(c *Config) *int { return &c.MemtableFlushWriters }),
-	size("column_index_size", "column_index_size_in_kb", "KiB", func(c *Config) *int64 { return &c.ColumnIndexBytes }),
 	size("max_mutation_size", "max_mutation_size_in_kb", "KiB", func(c *Config) *int64 { return &c.MaxMutationBytes }),
-	duration("read_request_timeout", "read_request_timeout_in_ms", func(c *Config) *time.Duration { return &c.ReadTimeout }),
-	duration("range_request_timeout", "range_request_timeout_in_ms", func(c *Config) *time.Duration { return &c.RangeTimeout }),
-	duration("write_request_timeout", "write_request_timeout_in_ms", func(c *Config) *time.Duration { return &c.WriteTimeout }),
-	duration("counter_write_request_timeout", "counter_write_request_timeout_in_ms", func(c *Config) *time.Duration { return &c.CounterTimeout }),
-	duration("cas_contention_timeout", "cas_contention_timeout_in_ms", func(c *Config) *time.Duration { return &c.CASTimeout }),
-	duration("truncate_request_timeout", "truncate_request_timeout_in_ms", func(c *Config) *time.Duration { return &c.TruncateTimeout }),
-	duration("request_timeout", "request_timeout_in_ms", func(c *Config) *time.Duration { return &c.RequestTimeout }),
 	size("batch_size_warn_threshold", "batch_size_warn_threshold_in_kb", "KiB", func(c *Config) *int64 { return &c.BatchWarnBytes }),
 	size("batch_size_fail_threshold", "batch_size_fail_threshold_in_kb", "KiB", func(c *Config) *int64 { return &c.BatchFailBytes }),
 	number("unlogged_batch_across_partitions_warn_threshold", func(c *Config) *int { return &c.UnloggedBatchPartitions }),
@@ -147,13 +135,12 @@ var settings = slices.Concat([]setting{
 	renamed("enable_sasi_indexes", truth("sasi_indexes_enabled", func(c *Config) *bool { return &c.Tables.SASI })),
 	renamed("enable_drop_compact_storage", truth("drop_compact_storage_enabled", func(c *Config) *bool { return &c.Tables.DropCompact })),
 	choice("cql_dialect", func(c *Config) *string { return (*string)(&c.Tables.Dialect) }, "", string(cql.Dialect5), string(cql.Dialect6)),
-	truth("native_transport_allow_older_protocols", func(c *Config) *bool { return &c.OlderProtocols }),
 	truth("use_statements_enabled", func(c *Config) *bool { return &c.UseStatementsEnabled }),
 	truth("auto_snapshot", func(c *Config) *bool { return &c.AutoSnapshot }),
 	duration("auto_snapshot_ttl", "", func(c *Config) *time.Duration { return &c.AutoSnapshotTTL }),
 	size("prepared_statements_cache_size", "prepared_statements_cache_size_mb", "MiB", func(c *Config) *int64 { return &c.PreparedStatementsBytes }),
 }, internodeSettings, streamingSettings, atRestSettings, feedSettings, cdcSettings, diskSettings, clientSettings, tableSettings, logSettings, functionSettings,
-	accessSettings(), liveSettings(), guardrailSettings(),
+	accessSettings(), sliceutil.Map(tuning.All, tuned), guardrailSettings(),
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 
@@ -363,11 +350,6 @@ func looseSize(name string, at func(*Config) *int64) setting {
 	return s
 }
 
-// This function returns a setting whose value is a rate in bytes per second. Source: org.apache.cassandra.config.DataRateSpec.
-func rate(name, old, unit string, at func(*Config) *int64) setting {
-	return quantity(name, old, unit, at, rateUnits, func(text string) (int64, error) { return parseUnit(text, rateUnits, "a rate such as 64MiB/s") })
-}
-
 // The units of DurationSpec, DataStorageSpec and DataRateSpec. They are case-sensitive, and fractions are not allowed.
 var (
 	timeUnits = []unit{
@@ -389,6 +371,9 @@ func parseDuration(s string) (time.Duration, error) {
 }
 
 func parseSize(s string) (int64, error) { return parseUnit(s, sizeUnits, "a size such as 32MiB") }
+
+// parseRate returns bytes per second. Source: org.apache.cassandra.config.DataRateSpec.
+func parseRate(s string) (int64, error) { return parseUnit(s, rateUnits, "a rate such as 64MiB/s") }
 
 // withUnit formats n with the largest unit that divides n without a remainder. 0 becomes "", because it means automatic or unlimited.
 func withUnit(n int64, units []unit) string {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -175,7 +176,7 @@ func (g *gauge) logged(text string) (count int) {
 func newGauge(t *testing.T, s shape) *gauge {
 	g := &gauge{rig: newRig(t, 2)}
 	for _, n := range g.nodes {
-		n.cfg.Tables.Dialect, n.cfg.AutoCompaction, n.cfg.CompactionBytes, n.cfg.Archiving.Archive = cql.Dialect6, false, 0, nil
+		n.cfg.Tables.Dialect, n.cfg.AutoCompaction, n.cfg.Tuning[tuning.CompactionThroughput], n.cfg.Archiving.Archive = cql.Dialect6, false, 0, nil
 		n.cfg.FileCacheBytes = 128 << 10 // far less than a large table, so that its reads reach the disk
 		n.wrap = func(fs vfs.FS) vfs.FS { return countedFS{fs, g} }
 	}

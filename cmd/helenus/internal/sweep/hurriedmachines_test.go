@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -76,7 +77,7 @@ func (o *operator) newAddress() string {
 func (o *operator) newMachine(dc, address string) *machine {
 	cfg := config.Default()
 	cfg.DC, cfg.ListenAddress, cfg.NumTokens, cfg.Console, cfg.CommitlogSegmentBytes = dc, address, o.template.tokens, false, 1<<20
-	cfg.Internode.Hints.Enabled, cfg.Internode.AutoRepair = o.template.hints, o.template.autoRepair
+	cfg.Tuning[tuning.HintedHandoff], cfg.Internode.AutoRepair = tuning.Bit(o.template.hints), o.template.autoRepair
 	m := &machine{node: &node{rig: o.rig, cfg: cfg, disk: vfs.NewMem(), awaitsCallers: true}, name: fmt.Sprint("n", len(o.machines)+1)}
 	if o.template.stableNames {
 		cfg.StableName = m.name

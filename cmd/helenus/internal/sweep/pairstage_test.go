@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -140,7 +141,7 @@ func (s *stage) newPlay(t *testing.T, nodes int) *play {
 	p := &play{rig: newRig(t, nodes), stage: s, store: &memoryStore{}}
 	p.first = p.nodes[0]
 	for _, n := range p.nodes { // nothing but the operations may bring a node its rows
-		n.cfg.CDC.Enabled, n.cfg.Archiving.Archive, n.cfg.Internode.AutoRepair, n.cfg.Internode.Hints.Enabled = false, nil, false, false
+		n.cfg.CDC.Enabled, n.cfg.Archiving.Archive, n.cfg.Internode.AutoRepair, n.cfg.Tuning[tuning.HintedHandoff] = false, nil, false, 0
 		n.cfg.CommitlogSegmentBytes = 128 << 10
 	}
 	return p

@@ -23,6 +23,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -86,7 +87,7 @@ func newRig(t *testing.T, nodes int) *rig {
 			cfg.Seeds = []string{"127.0.0.1"}
 		}
 		cfg.NumTokens, cfg.MaterializedViews, cfg.CDC.Enabled, cfg.Console = 2, true, true, false
-		cfg.CommitlogSegmentBytes, cfg.ColumnIndexBytes = 1<<20, 1<<10
+		cfg.CommitlogSegmentBytes, cfg.Tuning[tuning.ColumnIndexSize] = 1<<20, 1<<10
 		cfg.RowCacheBytes, cfg.RowCacheSavePeriod = 1<<20, time.Hour
 		cfg.Archiving.Archive = []string{"true"}
 		if encrypted {
