@@ -42,10 +42,21 @@ type Error struct {
 	// Detail holds the additional fields of the code, or nil. Its type depends on Code: Unavailable, WriteTimeout,
 	// ReadTimeout, ReadFailure, WriteFailure, FunctionFailure, CASUnknown, AlreadyExists, Unprepared.
 	Detail Detail
+	// Cause lets the server recognize an error whose code is shared by many others. It may be nil, and is not sent to clients.
+	Cause error
 }
 
 // Error returns the message.
 func (e *Error) Error() string { return e.Message }
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.Cause }
+
+// Because sets the error's cause, and returns the error.
+func (e *Error) Because(cause error) *Error {
+	e.Cause = cause
+	return e
+}
 
 // Detail is implemented by the structs that Error.Detail can hold.
 type Detail interface{ errorDetail() }
@@ -200,32 +211,32 @@ func UnavailableError(c Consistency, dc string, required, alive int) *Error {
 	if dc != "" {
 		msg += " in DC " + dc
 	}
-	return &Error{CodeUnavailable, msg, &Unavailable{c, required, alive}}
+	return &Error{Code: CodeUnavailable, Message: msg, Detail: &Unavailable{c, required, alive}}
 }
 
 // KeyspaceExists returns error 0x2400 for a keyspace.
 func KeyspaceExists(ks string) *Error {
-	return &Error{CodeAlreadyExists, fmt.Sprintf("Cannot add existing keyspace %q", ks), &AlreadyExists{ks, ""}}
+	return &Error{Code: CodeAlreadyExists, Message: fmt.Sprintf("Cannot add existing keyspace %q", ks), Detail: &AlreadyExists{ks, ""}}
 }
 
 // TableExists returns error 0x2400 for a table.
 func TableExists(ks, table string) *Error {
 	return &Error{
-		CodeAlreadyExists, fmt.Sprintf("Cannot add already existing table %q to keyspace %q", table, ks),
-		&AlreadyExists{ks, table},
+		Code: CodeAlreadyExists, Message: fmt.Sprintf("Cannot add already existing table %q to keyspace %q", table, ks),
+		Detail: &AlreadyExists{ks, table},
 	}
 }
 
 // UnpreparedError returns error 0x2500. It copies id.
 func UnpreparedError(id []byte) *Error {
 	return &Error{
-		CodeUnprepared, "Prepared query with ID " + hex.EncodeToString(id) + " not found (either the query was not prepared on this host " +
+		Code: CodeUnprepared, Message: "Prepared query with ID " + hex.EncodeToString(id) + " not found (either the query was not prepared on this host " +
 			"(maybe the host has been restarted?) or you have prepared too many queries and it has been evicted from the internal cache)",
-		&Unprepared{append([]byte(nil), id...)},
+		Detail: &Unprepared{append([]byte(nil), id...)},
 	}
 }
 
 // FunctionError returns error 0x1400 for the function ks.name. argTypes are its argument types in CQL.
 func FunctionError(ks, name string, argTypes []string, message string) *Error {
-	return &Error{CodeFunctionFailure, message, &FunctionFailure{ks, name, argTypes}}
+	return &Error{Code: CodeFunctionFailure, Message: message, Detail: &FunctionFailure{ks, name, argTypes}}
 }

@@ -1,6 +1,7 @@
 package parser
 
 import (
+	"errors"
 	"sort"
 	"strconv"
 	"strings"
@@ -10,13 +11,16 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
+// ErrIncomplete is the cause of the error for a statement that ends too early.
+var ErrIncomplete = errors.New("the statement is incomplete")
+
 // answer returns the error for the client, worded as ANTLR words it. The message has the token's line and column, the problem, and the
 // part of the statement around the token.
 func (u *unexpected) answer(text string, toks []Token) error {
 	at := tokenAt(toks, u.token.Pos.Offset)
-	what, msg := "<EOF>", "line 0:-1 "
+	what, msg, cause := "<EOF>", "line 0:-1 ", ErrIncomplete
 	if at < len(toks) {
-		what = shownText(text, toks[at])
+		what, cause = shownText(text, toks[at]), nil
 		line, column := position(text, int(toks[at].Start))
 		msg = "line " + strconv.Itoa(line) + ":" + strconv.Itoa(column) + " "
 	}
@@ -32,7 +36,7 @@ func (u *unexpected) answer(text string, toks []Token) error {
 		}
 		msg += snippet(text, toks, from, last)
 	}
-	return syntaxError(msg)
+	return syntaxError(msg).Because(cause)
 }
 
 // longestMessage is the maximum length of an error message in bytes. A limit is needed because a message may quote the statement, and the

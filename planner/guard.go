@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"errors"
 	"math"
 	"slices"
 
@@ -48,7 +49,7 @@ func (p *Plan) Guard(g *guardrail.Guard) error {
 // GuardAdvice rewords the error that recommends ALLOW FILTERING, if a guardrail forbids that clause for this client. It returns any other
 // error unchanged.
 func GuardAdvice(g *guardrail.Guard, err error) error {
-	if g == nil || err.Error() != filteringText || !g.Forbids(guardrail.AllowFiltering) {
+	if g == nil || !errors.Is(err, errFiltering) || !g.Forbids(guardrail.AllowFiltering) {
 		return err
 	}
 	return cql.Invalidf("Cannot execute this query as it might involve data filtering and thus may have unpredictable performance. " +

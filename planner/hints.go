@@ -90,7 +90,7 @@ func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o 
 		}
 	}
 	if o.table.AttachedOn(p.Nearest.column, schema.TargetSimple) == nil {
-		return cql.Invalidf(filteringText)
+		return needsFiltering()
 	}
 	return nil
 }

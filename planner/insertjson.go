@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -109,7 +110,7 @@ func (j *JSONInsert) Bind(env *Env) (*Env, error) {
 			continue
 		}
 		if v.Bytes, err = c.Type.FromJSON(decoded); err != nil {
-			if strings.HasSuffix(err.Error(), " to a duration") || strings.HasPrefix(err.Error(), "Invalid duration") {
+			if errors.Is(err, types.ErrDuration) {
 				return nil, err
 			}
 			return nil, cql.Invalidf("Error decoding JSON value for %s: %s", c.Name, err)
@@ -170,8 +171,8 @@ func jsonMap(text string) (*types.JSONObject, error) {
 		return nil, cql.Invalidf("Could not decode JSON string as a map: %s. (String was: %s)", why, text)
 	}
 	decoded, err := types.DecodeJSON(text)
-	if err != nil {
-		return refuse(jacksonClass(err.Error()) + ": " + err.Error())
+	if bad, ok := errors.AsType[*types.JSONError](err); ok {
+		return refuse(bad.JavaError())
 	}
 	const mismatch = "com.fasterxml.jackson.databind.exc.MismatchedInputException: "
 	what := ""
@@ -203,17 +204,4 @@ func jsonStart(text string) string {
 	column := len(blank) - strings.LastIndexByte(blank, '\n')
 	return fmt.Sprintf("\n at [Source: REDACTED (`StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION` disabled); line: %d, column: %d]",
 		line+1, column)
-}
-
-// jacksonClass returns the Java class of a decoder error, according to its message.
-func jacksonClass(message string) string {
-	switch {
-	case strings.HasPrefix(message, "No content to map"):
-		return "com.fasterxml.jackson.databind.exc.MismatchedInputException"
-	case strings.HasPrefix(message, "Unexpected end-of-input"):
-		return "com.fasterxml.jackson.core.io.JsonEOFException"
-	case strings.Contains(message, "exceeds the maximum allowed"):
-		return "com.fasterxml.jackson.core.exc.StreamConstraintsException"
-	}
-	return "com.fasterxml.jackson.core.JsonParseException"
 }

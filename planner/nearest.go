@@ -40,7 +40,7 @@ func (n *Nearest) checkIndex(t *schema.Table) error {
 	case n.similarity != nil:
 		return nil
 	case slices.ContainsFunc(t.Indexes, func(x *schema.Index) bool { return x.Column == n.column }):
-		return cql.Invalidf(filteringText)
+		return needsFiltering()
 	}
 	return cql.Invalidf("ANN ordering by vector requires the column to be indexed")
 }
@@ -53,7 +53,7 @@ func (n *Nearest) check(p *SelectPlan, st *ast.Select) error {
 	case w.KeyIN():
 		return cql.Invalidf("Select on indexed columns and with IN clause for the PRIMARY KEY are not supported")
 	case !st.AllowFiltering && slices.ContainsFunc(w.besideNearest(), w.isFilter):
-		return cql.Invalidf(filteringText)
+		return needsFiltering()
 	case p.Distinct:
 		return cql.Invalidf("SELECT DISTINCT with WHERE clause only supports restriction by partition key and/or static columns.")
 	case p.Group != nil:

@@ -147,7 +147,7 @@ func (s *scope) checkSelect(p *SelectPlan, st *ast.Select, orders []ordering) er
 		return err
 	}
 	if !st.AllowFiltering && (p.Where.KeyRange || p.Where.usesIndex) && mustAllow(t) && p.Where.needsFiltering() {
-		return cql.Invalidf(filteringText)
+		return needsFiltering()
 	}
 	return nil
 }

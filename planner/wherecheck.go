@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -11,9 +12,13 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// filteringText is the error for a statement that would have to read more rows than it returns.
-const filteringText = "Cannot execute this query as it might involve data filtering and thus may have unpredictable performance. " +
-	"If you want to execute this query despite the performance unpredictability, use ALLOW FILTERING"
+var errFiltering = errors.New("the statement needs ALLOW FILTERING")
+
+// needsFiltering returns the error for a statement that would have to read more rows than it returns.
+func needsFiltering() error {
+	return cql.Invalidf("Cannot execute this query as it might involve data filtering and thus may have unpredictable performance. " +
+		"If you want to execute this query despite the performance unpredictability, use ALLOW FILTERING").Because(errFiltering)
+}
 
 // mustAllow reports whether a statement that filters the rows of table t must say ALLOW FILTERING. Source:
 // StatementRestrictions.requiresAllowFilteringIfNotSpecified.
@@ -59,7 +64,7 @@ func (r *Restrictions) check(kind whereKind, o whereOptions) error {
 		if queriable {
 			r.usesIndex = true
 		} else if !o.allowFiltering && mustAllow(r.Table) {
-			return cql.Invalidf(filteringText)
+			return needsFiltering()
 		}
 	}
 	if r.usesIndex && r.KeyIN() && !r.near {
@@ -131,7 +136,7 @@ func (r *Restrictions) checkPartition(kind whereKind, queriable, allowFiltering 
 	}
 	if r.partitionFilters() {
 		if !allowFiltering && !queriable && mustAllow(r.Table) {
-			return cql.Invalidf(filteringText)
+			return needsFiltering()
 		}
 		r.KeyRange, r.usesIndex = true, queriable
 	}

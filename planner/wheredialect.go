@@ -113,7 +113,7 @@ func (s *scope) like(r *Restrictions, rel *ast.Relation, kind whereKind, o where
 	case o.near != nil:
 		return cql.Invalidf("ANN ordering by vector requires all restricted column(s) to be indexed")
 	case !o.allowFiltering && mustAllow(r.Table):
-		return cql.Invalidf(filteringText)
+		return needsFiltering()
 	}
 	r.likes = append(r.likes, filterTerm{column: c, op: request.OpLike, value: v, component: -1})
 	return nil

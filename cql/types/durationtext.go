@@ -1,12 +1,16 @@
 package types
 
 import (
+	"errors"
 	"math"
 	"strconv"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
 )
+
+// ErrDuration is the cause of the errors about the text of a duration. Cassandra reports them differently from other errors in JSON.
+var ErrDuration = errors.New("invalid duration")
 
 // durationUnit is a unit in the text of a duration: its name in error messages, and its length in months, days or
 // nanoseconds.
@@ -38,10 +42,10 @@ func (b *durationBuilder) add(digits string, unit int) error {
 		return cql.Serverf("java.lang.NumberFormatException: For input string: \"%s\"", digits)
 	}
 	if unit == b.last {
-		return cql.Invalidf("Invalid duration. The %s are specified multiple times", u.name)
+		return cql.Invalidf("Invalid duration. The %s are specified multiple times", u.name).Because(ErrDuration)
 	}
 	if unit < b.last {
-		return cql.Invalidf("Invalid duration. The %s should be after %s", durationUnits[b.last].name, u.name)
+		return cql.Invalidf("Invalid duration. The %s should be after %s", durationUnits[b.last].name, u.name).Because(ErrDuration)
 	}
 	b.last = unit
 	switch {
@@ -57,7 +61,7 @@ func (b *durationBuilder) add(digits string, unit int) error {
 // always names the largest 32-bit int, whatever the limit is.
 func addLimited(total *int64, n, per, limit int64, name string) error {
 	if n > (limit-*total)/per {
-		return cql.Invalidf("Invalid duration. The total number of %s must be less or equal to 2147483647", name)
+		return cql.Invalidf("Invalid duration. The total number of %s must be less or equal to 2147483647", name).Because(ErrDuration)
 	}
 	*total += n * per
 	return nil
@@ -84,7 +88,7 @@ func ParseDuration(s string) (DurationValue, error) {
 		}
 	}
 	if !ok {
-		return DurationValue{}, cql.Invalidf("Unable to convert '%s' to a duration", text)
+		return DurationValue{}, cql.Invalidf("Unable to convert '%s' to a duration", text).Because(ErrDuration)
 	}
 	if err != nil {
 		return DurationValue{}, err

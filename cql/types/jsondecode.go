@@ -38,23 +38,25 @@ func (o *JSONObject) put(key string, value any) {
 }
 
 // JSONError describes invalid JSON. Its message and its position are worded as Cassandra's decoder words them.
-type JSONError struct{ Message, Place string }
+type JSONError struct {
+	Message, Place string
+	class          string
+}
+
+// These are the Java classes of the decoder's errors.
+const (
+	jsonEmpty    = "databind.exc.MismatchedInputException"
+	jsonInvalid  = "core.JsonParseException"
+	jsonCut      = "core.io.JsonEOFException"
+	jsonTooLarge = "core.exc.StreamConstraintsException"
+)
 
 // Error returns message and position.
 func (e *JSONError) Error() string { return e.Message + e.Place }
 
 // JavaError returns the error as Cassandra prints it with its Java class.
 func (e *JSONError) JavaError() string {
-	class := "core.JsonParseException"
-	switch {
-	case strings.HasPrefix(e.Message, "No content"):
-		class = "databind.exc.MismatchedInputException"
-	case strings.HasPrefix(e.Message, "Unexpected end-of-input"):
-		class = "core.io.JsonEOFException"
-	case strings.Contains(e.Message, "`StreamReadConstraints."):
-		class = "core.exc.StreamConstraintsException"
-	}
-	return "com.fasterxml.jackson." + class + ": " + e.Error()
+	return "com.fasterxml.jackson." + e.class + ": " + e.Error()
 }
 
 // DecodeJSON decodes the JSON value at the start of s, and ignores any text after that value. A number must be separated from such text by
@@ -67,7 +69,7 @@ func DecodeJSON(s string) (any, error) {
 	d.skip()
 	if d.i == len(s) {
 		line, _ := d.position(d.i)
-		return nil, &JSONError{"No content to map due to end-of-input", fmt.Sprintf(place+"; line: %d]", line)}
+		return nil, &JSONError{"No content to map due to end-of-input", fmt.Sprintf(place+"; line: %d]", line), jsonEmpty}
 	}
 	v := d.value(0)
 	if d.err != nil {
@@ -112,9 +114,13 @@ func (d *jsonDecoder) position(i int) (line, column int) {
 
 // fail records an error at byte i.
 func (d *jsonDecoder) fail(i int, format string, args ...any) {
+	d.failAs(jsonInvalid, i, format, args...)
+}
+
+func (d *jsonDecoder) failAs(class string, i int, format string, args ...any) {
 	if d.err == nil {
 		line, column := d.position(i)
-		d.err = &JSONError{fmt.Sprintf(format, args...), fmt.Sprintf(place+"; line: %d, column: %d]", line, column)}
+		d.err = &JSONError{fmt.Sprintf(format, args...), fmt.Sprintf(place+"; line: %d, column: %d]", line, column), class}
 	}
 }
 
@@ -137,7 +143,7 @@ const wantValue = "expected a valid value (JSON String, Number, Array, Object or
 // value decodes a value; d.i is at its first character.
 func (d *jsonDecoder) value(depth int) any {
 	if depth > maxJSONDepth {
-		d.fail(d.i, "Document nesting depth (%d) exceeds the maximum allowed (%d, from `StreamReadConstraints.getMaxNestingDepth()`)",
+		d.failAs(jsonTooLarge, d.i, "Document nesting depth (%d) exceeds the maximum allowed (%d, from `StreamReadConstraints.getMaxNestingDepth()`)",
 			depth, maxJSONDepth)
 		return nil
 	}
@@ -201,7 +207,7 @@ func (d *jsonDecoder) digits() int {
 // badNumber reports a character where a digit is expected.
 func (d *jsonDecoder) badNumber(what string) {
 	if d.i >= len(d.s) {
-		d.fail(d.i, "Unexpected end-of-input: %s", strings.ToLower(what[:1])+what[1:])
+		d.failAs(jsonCut, d.i, "Unexpected end-of-input: %s", strings.ToLower(what[:1])+what[1:])
 		return
 	}
 	r, _ := utf8.DecodeRuneInString(d.s[d.i:])
@@ -246,7 +252,7 @@ func (d *jsonDecoder) number() any {
 	}
 	text := d.s[start:d.i]
 	if len(text) > maxJSONNumber {
-		d.fail(d.i, "Number value length (%d) exceeds the maximum allowed (%d, from `StreamReadConstraints.getMaxNumberLength()`)",
+		d.failAs(jsonTooLarge, d.i, "Number value length (%d) exceeds the maximum allowed (%d, from `StreamReadConstraints.getMaxNumberLength()`)",
 			len(text), maxJSONNumber)
 		return nil
 	}
@@ -291,14 +297,14 @@ func (d *jsonDecoder) text() string {
 			d.i++
 		}
 	}
-	d.fail(d.i, "Unexpected end-of-input: was expecting closing quote for a string value")
+	d.failAs(jsonCut, d.i, "Unexpected end-of-input: was expecting closing quote for a string value")
 	return ""
 }
 
 // escape decodes the characters after a backslash. An unpaired surrogate becomes a question mark, like in Java.
 func (d *jsonDecoder) escape(b []byte) []byte {
 	if d.i+1 >= len(d.s) {
-		d.fail(len(d.s), "Unexpected end-of-input in character escape sequence")
+		d.failAs(jsonCut, len(d.s), "Unexpected end-of-input in character escape sequence")
 		return b
 	}
 	c := d.s[d.i+1]
@@ -339,7 +345,7 @@ func (d *jsonDecoder) escape(b []byte) []byte {
 // unit decodes four hexadecimal digits.
 func (d *jsonDecoder) unit() rune {
 	if d.i+4 > len(d.s) {
-		d.fail(len(d.s), "Unexpected end-of-input in character escape sequence")
+		d.failAs(jsonCut, len(d.s), "Unexpected end-of-input in character escape sequence")
 		return utf8.RuneError
 	}
 	n := rune(0)
@@ -382,7 +388,7 @@ func (d *jsonDecoder) closed(mark byte, name string, start int) bool {
 // object began.
 func (d *jsonDecoder) endOf(name string, start int) {
 	line, column := d.position(start)
-	d.fail(d.i, "Unexpected end-of-input: expected close marker for %s (start marker at [Source: REDACTED "+
+	d.failAs(jsonCut, d.i, "Unexpected end-of-input: expected close marker for %s (start marker at [Source: REDACTED "+
 		"(`StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION` disabled); line: %d, column: %d])", name, line, column)
 }
 
@@ -433,7 +439,7 @@ func (d *jsonDecoder) object(depth int) any {
 		key := d.text()
 		d.skip()
 		if d.i >= len(d.s) {
-			d.fail(d.i, "Unexpected end-of-input within/between Object entries")
+			d.failAs(jsonCut, d.i, "Unexpected end-of-input within/between Object entries")
 		} else if d.err == nil && d.s[d.i] != ':' {
 			d.unexpected(d.i, "was expecting a colon to separate field name and value")
 		}

@@ -10,8 +10,10 @@ package ram
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -196,12 +198,21 @@ func (p *Pool) leave(w *waiter) int64 {
 	return 0
 }
 
+// shortageWords occur in each refusal of a Pool.
+const shortageWords = "memory_limit leaves for requests"
+
+// IsShortage reports whether a Pool has refused a request. The error may have come through the native protocol, which has no code for that.
+func IsShortage(err error) bool {
+	e, ok := errors.AsType[*cql.Error](err)
+	return ok && strings.Contains(e.Message, shortageWords)
+}
+
 func (p *Pool) tooLarge() *cql.Error {
-	return cql.Invalidf("The request needs more than %d MiB of memory, which is all that memory_limit leaves for requests. "+
+	return cql.Invalidf("The request needs more than %d MiB of memory, which is all that "+shortageWords+". "+
 		"Ask for less at a time, use paging, or raise memory_limit", p.limit>>20)
 }
 
 func (p *Pool) busy() *cql.Error {
 	return &cql.Error{Code: cql.CodeOverloaded, Message: fmt.Sprintf(
-		"Other requests and unread answers hold too much of the %d MiB that memory_limit leaves for requests. Try again", p.limit>>20)}
+		"Other requests and unread answers hold too much of the %d MiB that "+shortageWords+". Try again", p.limit>>20)}
 }

@@ -1,6 +1,7 @@
 package complete
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -109,7 +110,7 @@ const anyName = "x"
 // This function reports whether the text is a valid statement, or the beginning of one.
 func viable(text string) bool {
 	_, err := parser.Parse(text)
-	return err == nil || strings.HasPrefix(err.Error(), "line 0:-1 ")
+	return err == nil || errors.Is(err, parser.ErrIncomplete)
 }
 
 // wantsType reports whether a type is expected next, because the cursor follows the name in the definition of a column or field.

@@ -3,7 +3,6 @@ package function
 import (
 	"bytes"
 	"errors"
-	"strings"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
@@ -42,7 +41,7 @@ func makeFromJSON(name string, _ []*types.Type, receiver *types.Type) (*Function
 				bad.JavaError())
 		}
 		v, err := receiver.FromJSON(decoded)
-		if bad, ok := errors.AsType[*cql.Error](err); ok && bad.Code == cql.CodeInvalid && !ofDuration(bad.Message) {
+		if bad, ok := errors.AsType[*cql.Error](err); ok && bad.Code == cql.CodeInvalid && !errors.Is(err, types.ErrDuration) {
 			return nil, jsonFailure("org.apache.cassandra.serializers.MarshalException: " + bad.Message)
 		}
 		return v, err
@@ -71,11 +70,6 @@ func FieldsIn(t *types.Type) int {
 		n = max(n, FieldsIn(e))
 	}
 	return n
-}
-
-// ofDuration reports whether a message comes from the parser of durations, whose errors are reported differently.
-func ofDuration(message string) bool {
-	return strings.HasPrefix(message, "Invalid duration.") || strings.HasSuffix(message, "to a duration")
 }
 
 // jsonFailure returns the error of from_json.

@@ -74,7 +74,7 @@ func (k *call) query(ctx context.Context, a statement) (page, error) {
 			if err == nil {
 				err = p.fill(&res, k.account)
 			}
-			if !repeatable || !lacksMemory(err) || a.Rows == 1 {
+			if !repeatable || !ram.IsShortage(err) || a.Rows == 1 {
 				return p, err
 			}
 			a.Rows = max(a.Rows/4, 1)
@@ -90,13 +90,6 @@ func (k *call) query(ctx context.Context, a statement) (page, error) {
 func onlyReads(text string) bool {
 	first := script.Tokens(text[:min(len(text), maxCompleted)])
 	return len(first) > 0 && slices.ContainsFunc([]string{"SELECT", "DESC", "DESCRIBE"}, first[0].Is)
-}
-
-// lacksMemory reports whether a request has failed because the server or the console had too little memory for it. The native protocol has
-// no error code for that, so the message is examined.
-func lacksMemory(err error) bool {
-	e, ok := errors.AsType[*cql.Error](err)
-	return ok && strings.Contains(e.Message, "memory_limit leaves for requests")
 }
 
 // This method sends a statement to the CQL server once. It returns the server's result, and a page that has no columns or rows yet. The
