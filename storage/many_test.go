@@ -129,8 +129,8 @@ func TestTinyBudget(t *testing.T) {
 	table := kvTable("t")
 	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem(), Compaction: CompactionOptions{Paused: true}}, table)
 	flushSideBySide(t, e, table, keysByToken(40), 10)
-	if s := e.Stats().SSTableMemory; s.Loaded < s.Wanted/2 != tinyBudgetAllowed || s.Shortage.Bytes != 0 {
-		t.Errorf("the switch is allowed: %t; the budget is %+v", tinyBudgetAllowed, s)
+	if s := e.Stats().SSTableMemory; s.Loaded < s.Wanted/2 != vfs.TestBuild || s.Shortage.Bytes != 0 {
+		t.Errorf("the switch is allowed: %t; the budget is %+v", vfs.TestBuild, s)
 	}
 	errorsOf(t, e.Close())
 }

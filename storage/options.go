@@ -155,7 +155,7 @@ func (o Options) withDefaults() Options {
 	o.FlushWriters = cmp.Or(o.FlushWriters, DefaultFlushWriters)
 	o.CleanupThreshold = cmp.Or(o.CleanupThreshold, defaultCleanupThreshold)
 	o.CacheSize = cmp.Or(o.CacheSize, defaultCacheSize)
-	if tinyBudgetAllowed && os.Getenv(TinyBudgetVariable) == "1" {
+	if vfs.TestBuild && os.Getenv(TinyBudgetVariable) == "1" {
 		o = o.withTinyBudget()
 	}
 	o.SSTableMemory = cmp.Or(o.SSTableMemory, defaultSSTableMemory)

@@ -78,7 +78,7 @@ func followManual(t *testing.T, root, nodes, tools string) {
 			}
 			var out bytes.Buffer
 			cmd := exec.Command(self, "-test.run=^TestPages$", "-test.v", "-test.timeout=15m")
-			cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PAGE=" + page, "HOME=" + bin, "PATH=" + bin + ":" + os.Getenv("PATH"), "ROOT=" + start.Root(), harness.RoomyDisk + "=1"}, &out, &out
+			cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PAGE=" + page, "HOME=" + bin, "PATH=" + bin + ":" + os.Getenv("PATH"), "ROOT=" + start.Root()}, &out, &out
 			cmd.Env = append(cmd.Env, "NODES="+nodes)
 			if cmd.Dir = besideClone(t); tutorials[filepath.Base(page)] != "" {
 				cmd.Env = append(cmd.Env, prepareTutorial(t, page, cmd.Dir)...)
@@ -123,8 +123,8 @@ func runPage(t *testing.T, page string) {
 			r.Errorf("the examples give:\n%s", out)
 		}
 	case "production.md":
-		// An earlier release ignores harness.RoomyDisk, and its checkup would fail on a machine whose disk is nearly full.
-		r.run(`[ "$NODES" -ef "$HOME"/helenus ] || mount -t tmpfs none "$PWD"`, "")
+		// The shipped program ignores harness.RoomyDisk, and its checkup would fail on a machine whose disk is nearly full.
+		r.run(`mount -t tmpfs none "$PWD"`, "")
 		t.Chdir(strings.TrimSpace(r.run("pwd", "")))
 	case "troubleshooting.md":
 		defer r.troubles(text)

@@ -29,6 +29,24 @@ func TestNoTemplateEvaluator(t *testing.T) {
 	}
 }
 
+// TestNoVariableForTests checks that the shipped program does not even contain the name of the variable that fakes free disk space.
+func TestNoVariableForTests(t *testing.T) {
+	path, err := start.Binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	program, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if bytes.Contains(program, []byte("\nbuild\t-tags=")) {
+		t.Skip("HELENUS_BIN names a program with build tags")
+	}
+	if bytes.Contains(program, []byte("TEST_HELENUS_")) {
+		t.Error("the program reads a variable for tests; guard it with vfs.TestBuild")
+	}
+}
+
 // TestEmbeddingLinksNoCloud checks that a program which embeds a node does not carry the libraries that only backups and Kafka need.
 func TestEmbeddingLinksNoCloud(t *testing.T) {
 	list := exec.Command("go", "list", "-deps", ".", "./helenustest")

@@ -1,5 +1,5 @@
 // Package crypt encrypts and authenticates a node's files. Its FS lies directly above the disk, so all other packages see plain bytes and
-// plain sizes. docs/encryption-format.md describes the files byte by byte, and storage/DESIGN.md gives the reasons.
+// plain sizes. This package's DESIGN.md describes the files byte by byte, and storage/DESIGN.md gives the reasons.
 //
 // Each file describes itself: a header names its key, and blocks of AES-256-GCM follow. So there is no registry that could be lost, and
 // a file can be linked, renamed or copied by any tool. Plain and encrypted files can lie side by side.

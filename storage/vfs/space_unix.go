@@ -14,7 +14,7 @@ func (OS) Space(dir string) (free, total int64, err error) {
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, 0, &os.PathError{Op: "statfs", Path: dir, Err: err}
 	}
-	if os.Getenv("TEST_HELENUS_ROOMY_DISK") != "" { // the project's tests must not depend on how full the machine's disk is
+	if TestBuild && os.Getenv("TEST_HELENUS_ROOMY_DISK") != "" { // the project's tests must not depend on how full the machine's disk is
 		return memVolume / 2, memVolume, nil
 	}
 	// The reported number of free inodes is not reliable. A file system that creates inodes on demand, such as Btrfs, reports no inodes at
