@@ -77,6 +77,7 @@ type Engine struct {
 	postponed postponedWrites
 	samplers  sampler.Set
 	views     viewHost
+	limits    maintenance
 
 	logDir  string             // folder of the commit log
 	lock    io.Closer          // lock on the folder; nil for an in-memory engine
@@ -102,7 +103,6 @@ type Engine struct {
 	hooks       atomic.Pointer[Hooks]
 	pool        sync.Pool     // *scratch
 	wakeCleaner chan struct{} // capacity 1
-	idle        idle          // belongs to the maintenance loop
 
 	locks [1024]longlock.Disk // partition locks, by hash (LockPartition)
 	// These are the partition locks for writes to tables with materialized views. They are separate from Engine.locks, because the caller
@@ -174,6 +174,7 @@ func (e *Engine) assemble() {
 			Adopting: e.adopting, Flushed: e.flushedHook, Freed: e.relieved, Due: e.kick, Damaged: o.Damaged,
 		},
 	})
+	e.limits = maintenance{opts: o, dir: e.dir, logDir: e.logDir, bg: e.bg, tables: e.tables, log: e.log, cache: e.cache, throttle: &e.throttle}
 	e.notices = newNotices(e)
 	e.arrivals = arrivals.New(e.tables, o.Partitioner, e.compactions)
 	e.indexer = indexing.New(e.tables, e.bg, indexing.Options{Partitioner: o.Partitioner, MemtableSpace: o.MemtableSpace, Ready: e.ready.Load})

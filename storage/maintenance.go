@@ -7,17 +7,26 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/internal/invariant"
 	"github.com/helenusdb/helenus/internal/sliceutil"
-	"github.com/helenusdb/helenus/internal/wake"
-	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/internal/background"
+	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// The maintenance loop is a goroutine that keeps memory, commit log and disk use within their limits: it freezes memtables, and
-// throttles or refuses writes. Writes, flushes and a timer wake it. It never waits for the disk. A second goroutine,
-// the cleaner, deletes log segments and SSTables that are no longer needed.
+// maintenance keeps the use of memory, commit log and disk within their limits: it freezes memtables, and throttles or refuses writes.
+// Writes, flushes and a timer wake its goroutine, the maintenance loop, which never waits for the disk. An in-memory engine does not use it.
+type maintenance struct {
+	opts        *Options
+	dir, logDir string
+	bg          *background.Group
+	tables      *table.Set
+	log         *commitlog.Log
+	cache       *cache.Cache
+	throttle    *writeThrottle
+	idle        idle // belongs to the maintenance loop
+}
 
 // Pressed reports whether writes are throttled, because memtables fill faster than they are flushed, because the disk is
 // full, or because compaction is behind.
@@ -25,60 +34,21 @@ func (e *Engine) Pressed() bool {
 	return e.throttle.pressure.Load() != nil || e.throttle.backlogs.brakes.Load() != nil
 }
 
-// kick wakes the maintenance loop, and the cleaner goroutine that deletes unneeded log segments and SSTables.
-func (e *Engine) kick() {
-	wake.Up(e.throttle.wake)
-	wake.Up(e.wakeCleaner)
-}
-
-// This method is called when a memtable has been freed. It wakes the cleaner goroutine, which deletes unneeded log segments and SSTables.
-// It wakes the maintenance loop only if writes are being throttled.
-func (e *Engine) relieved() {
-	if wake.Up(e.wakeCleaner); e.throttle.pressure.Load() != nil {
-		wake.Up(e.throttle.wake)
-	}
-}
-
 // runMaintenance is the maintenance loop.
-func (e *Engine) runMaintenance() {
+func (m *maintenance) runMaintenance() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
-		next := e.check(time.Now())
+		next := m.check(time.Now())
 		var due <-chan time.Time
 		if next > 0 {
 			timer.Reset(next)
 			due = timer.C
 		}
 		select {
-		case <-e.throttle.wake:
+		case <-m.throttle.wake:
 		case <-due:
-		case <-e.bg.Done():
-			return
-		}
-	}
-}
-
-// runCleaner runs the cleaner, the goroutine that deletes commit log segments and SSTables that are no longer needed.
-func (e *Engine) runCleaner() {
-	timer := time.NewTimer(time.Hour)
-	defer timer.Stop()
-	for {
-		err := e.releaseLog()
-		e.bg.Report(err, "release of the commit log")
-		if err == nil {
-			err = e.manifest.Sync() // the code that made the edit has already reported the failure
-		}
-		var due <-chan time.Time
-		if !e.tables.DeleteObsolete() || err != nil {
-			timer.Reset(time.Second)
-			due = timer.C
-		}
-		select {
-		case <-e.wakeCleaner:
-		case <-due:
-		case <-e.bg.Done():
-			e.tables.DeleteObsolete() // deletes files that readers were still using earlier
+		case <-m.bg.Done():
 			return
 		}
 	}
@@ -89,25 +59,25 @@ const recheck = 100 * time.Millisecond
 
 // check runs one iteration of the maintenance loop. It returns the time until the next iteration, or 0 if the loop may sleep until it is
 // woken.
-func (e *Engine) check(now time.Time) (next time.Duration) {
+func (m *maintenance) check(now time.Time) (next time.Duration) {
 	soon := func(d time.Duration) {
 		if next == 0 || d < next {
 			next = max(d, time.Millisecond)
 		}
 	}
-	e.throttle.unseen.Store(0)
-	used := e.checkMemory()
-	e.checkLog()
-	if due := e.checkPeriods(now); due > 0 {
+	m.throttle.unseen.Store(0)
+	used := m.checkMemory()
+	m.checkLog()
+	if due := m.checkPeriods(now); due > 0 {
 		soon(due)
 	}
-	soon(e.checkIdle(now))
-	if p := e.computePressure(used); p != e.throttle.pressure.Load() {
-		e.throttle.set(p)
+	soon(m.checkIdle(now))
+	if p := m.computePressure(used); p != m.throttle.pressure.Load() {
+		m.throttle.set(p)
 	}
-	if p := e.throttle.pressure.Load(); p != nil {
+	if p := m.throttle.pressure.Load(); p != nil {
 		if errors.Is(p.refuse, errDiskFull) {
-			e.freezeAll()
+			m.freezeAll()
 		}
 		soon(recheck)
 	}
@@ -116,14 +86,14 @@ func (e *Engine) check(now time.Time) (next time.Duration) {
 
 // checkMemory freezes the largest memtables until the active memtables together are below the cleanup threshold. It returns the total size
 // of all memtables in bytes.
-func (e *Engine) checkMemory() int64 {
+func (m *maintenance) checkMemory() int64 {
 	type sized struct {
 		st    *table.Store
 		bytes int64
 	}
 	var list []sized
 	var active, frozen int64
-	for _, st := range e.tables.Busy() {
+	for _, st := range m.tables.Busy() {
 		v := st.Current()
 		frozen += sliceutil.Sum(v.Frozen, (*table.Memtable).Size)
 		if n, dirty := v.Active(); dirty {
@@ -133,12 +103,12 @@ func (e *Engine) checkMemory() int64 {
 	}
 	total := active + frozen
 	slices.SortFunc(list, func(a, b sized) int { return cmp.Compare(b.bytes, a.bytes) })
-	threshold := int64(float64(e.opts.MemtableSpace) * e.opts.CleanupThreshold)
+	threshold := int64(float64(m.opts.MemtableSpace) * m.opts.CleanupThreshold)
 	for _, s := range list {
 		if active <= threshold {
 			break
 		}
-		e.tables.Freeze(s.st)
+		m.tables.Freeze(s.st)
 		active -= s.bytes
 	}
 	return total
@@ -146,47 +116,47 @@ func (e *Engine) checkMemory() int64 {
 
 // freezeAll freezes all memtables. On a full disk this frees space, because the log is larger than the SSTables that
 // replace it.
-func (e *Engine) freezeAll() {
+func (m *maintenance) freezeAll() {
 	var stores []*table.Store
-	for _, st := range e.tables.Busy() {
+	for _, st := range m.tables.Busy() {
 		// Skip a table whose flushes fail. Its memtable could not be flushed either, so freezing it would free no space.
 		if _, dirty := st.Current().Active(); dirty && st.FlushError() == nil {
 			stores = append(stores, st)
 		}
 	}
 	if len(stores) > 0 {
-		e.tables.Freeze(stores...)
+		m.tables.Freeze(stores...)
 	}
 }
 
 // checkLog freezes the memtables that keep the log above its size limit.
-func (e *Engine) checkLog() {
-	seq := e.log.Excess(e.opts.LogSpace)
+func (m *maintenance) checkLog() {
+	seq := m.log.Excess(m.opts.LogSpace)
 	if seq == 0 {
 		return
 	}
-	stores := sliceutil.Filter(e.tables.Busy(), func(st *table.Store) bool {
+	stores := sliceutil.Filter(m.tables.Busy(), func(st *table.Store) bool {
 		first := st.Current().Mem.First()
 		return first != 0 && first <= seq
 	})
 	if len(stores) > 0 {
-		e.tables.Freeze(stores...)
+		m.tables.Freeze(stores...)
 	}
 }
 
 // checkPeriods freezes the memtables that are older than their table's memtable_flush_period_in_ms. It returns the time until the next
 // memtable is due, or 0 if none will be.
-func (e *Engine) checkPeriods(now time.Time) (next time.Duration) {
-	for _, st := range e.tables.Busy() {
+func (m *maintenance) checkPeriods(now time.Time) (next time.Duration) {
+	for _, st := range m.tables.Busy() {
 		period := time.Duration(st.Schema().Options.MemtableFlushPeriodMs) * time.Millisecond
 		if period <= 0 {
 			continue
 		}
-		m := st.Current().Mem
-		due := m.Born.Add(period).Sub(now)
+		mem := st.Current().Mem
+		due := mem.Born.Add(period).Sub(now)
 		if due <= 0 {
-			if !m.Clean() {
-				e.tables.Freeze(st)
+			if !mem.Clean() {
+				m.tables.Freeze(st)
 			}
 			due = period
 		}
@@ -199,17 +169,17 @@ func (e *Engine) checkPeriods(now time.Time) (next time.Duration) {
 
 // computePressure decides how writes must be throttled when the memtables use the given number of bytes. If writes are already being
 // refused for the same reason, or are already waiting for memory, it returns the existing pressure object.
-func (e *Engine) computePressure(used int64) *pressure {
-	old := e.throttle.pressure.Load()
-	if err := e.checkDisk(old != nil && errors.Is(old.refuse, errDiskFull), used); err != nil {
+func (m *maintenance) computePressure(used int64) *pressure {
+	old := m.throttle.pressure.Load()
+	if err := m.checkDisk(old != nil && errors.Is(old.refuse, errDiskFull), used); err != nil {
 		if old != nil && old.refuse != nil && old.refuse.Error() == err.Error() {
 			return old
 		}
 		return &pressure{refuse: err}
 	}
-	limit := e.opts.MemtableSpace
+	limit := m.opts.MemtableSpace
 	if used > limit {
-		if err := e.stuck(); err != nil {
+		if err := m.stuck(); err != nil {
 			if old != nil && old.refuse != nil && old.refuse.Error() == err.Error() {
 				return old
 			}
@@ -241,11 +211,11 @@ var errDiskFull = overloaded("Write request failed because disk usage exceeds fa
 
 // checkDisk returns errDiskFull if the volume of the data or of the commit log is full. The parameter "was" is true if the disk was full
 // at the previous check. The parameter "used" is the size of the memtables in bytes.
-func (e *Engine) checkDisk(was bool, used int64) error {
+func (m *maintenance) checkDisk(was bool, used int64) error {
 	left := int64(math.MaxInt64)
-	segment := int64(e.opts.SegmentSize) // the log allocates its next segment in advance
-	for dir, need := range map[string]int64{e.dir: used + segment, e.logDir: segment} {
-		free, total, err := e.opts.FS.Space(dir)
+	segment := int64(m.opts.SegmentSize) // the log allocates its next segment in advance
+	for dir, need := range map[string]int64{m.dir: used + segment, m.logDir: segment} {
+		free, total, err := m.opts.FS.Space(dir)
 		if err != nil {
 			continue // do not refuse writes because the free space is unknown
 		}
@@ -255,49 +225,19 @@ func (e *Engine) checkDisk(was bool, used int64) error {
 		}
 		left = min(left, free-least-need)
 	}
-	e.throttle.left.Store(max(left, 0))
-	if left < 0 || e.log.Full() {
+	m.throttle.left.Store(max(left, 0))
+	if left < 0 || m.log.Full() {
 		return errDiskFull
 	}
 	return nil
 }
 
-// releaseLog releases the part of the log whose records are all in SSTables.
-func (e *Engine) releaseLog() error {
-	limit := uint64(math.MaxUint64)
-	if e.archiver != nil {
-		limit = e.archiver.UpTo()
-	}
-	if _, some := e.log.Releasable(limit); !some {
-		return nil
-	}
-	seq, ok := e.log.Releasable(min(limit, e.tables.FlushedUpTo(e.tables.Busy)))
-	if !ok {
-		return nil
-	}
-	if invariant.Enabled {
-		all := func() []*table.Store { return slices.Collect(e.tables.All().Values()) }
-		invariant.Check(seq <= e.tables.FlushedUpTo(all), "the commit log is released up to record %d, which is in no SSTable", seq)
-	}
-	if e.changes != nil {
-		if err := e.changes.Checkpoint(seq); err != nil {
-			return err
-		}
-	}
-	// A failure costs the change feeds a scan after the next crash. It must not stop writes.
-	e.bg.Report(e.notices.Save(seq), "checkpoint of the change feeds")
-	if err := e.manifest.Commit(manifest.Edit(nil).Released(seq)); err != nil {
-		return err
-	}
-	return e.log.Release(seq)
-}
-
-// This method returns an error for refusing writes if failing flushes have tied up too much memory, and nil otherwise. Too much means that
+// stuck returns an error for refusing writes if failing flushes have tied up too much memory, and nil otherwise. Too much means that
 // flushing the healthy tables could not free enough.
-func (e *Engine) stuck() error {
+func (m *maintenance) stuck() error {
 	held := int64(0)
 	var worst error
-	for st := range e.tables.All().Values() {
+	for st := range m.tables.All().Values() {
 		err := st.FlushError()
 		if err == nil {
 			continue
@@ -307,7 +247,7 @@ func (e *Engine) stuck() error {
 			worst = err
 		}
 	}
-	if float64(held) <= slowFrom*float64(e.opts.MemtableSpace) {
+	if float64(held) <= slowFrom*float64(m.opts.MemtableSpace) {
 		return nil
 	}
 	return overloaded("memtables are full and cannot be flushed; writes are accepted again when they can: %v", worst)
@@ -335,9 +275,9 @@ type idle struct {
 }
 
 // checkIdle freezes old memtables and empties an idle cache. It returns the time until the next check.
-func (e *Engine) checkIdle(now time.Time) time.Duration {
+func (m *maintenance) checkIdle(now time.Time) time.Duration {
 	next := idlePeriod
-	for _, st := range e.tables.Busy() {
+	for _, st := range m.tables.Busy() {
 		v := st.Current()
 		bytes, dirty := v.Active()
 		if !dirty {
@@ -349,20 +289,20 @@ func (e *Engine) checkIdle(now time.Time) time.Duration {
 		due := v.Mem.Filling.Add(idlePeriod).Sub(now)
 		if due <= 0 {
 			if due = idlePeriod; bytes >= idleMemtable || now.Sub(v.Mem.Born) > idleDeletions && v.Mem.Stats().MinLocal != row.NoLocal {
-				e.tables.Freeze(st)
+				m.tables.Freeze(st)
 			} else {
 				v.Mem.Filling = now
 			}
 		}
 		next = min(next, due)
 	}
-	if due := e.idle.looked.Add(idlePeriod).Sub(now); due > 0 {
+	if due := m.idle.looked.Add(idlePeriod).Sub(now); due > 0 {
 		return min(next, due)
 	}
-	s := e.cache.Stats()
-	if asked := s.PageHits + s.PageMisses; asked-e.idle.pages < idlePages && !e.idle.looked.IsZero() {
-		e.cache.Clear()
+	s := m.cache.Stats()
+	if asked := s.PageHits + s.PageMisses; asked-m.idle.pages < idlePages && !m.idle.looked.IsZero() {
+		m.cache.Clear()
 	}
-	e.idle = idle{now, s.PageHits + s.PageMisses}
+	m.idle = idle{now, s.PageHits + s.PageMisses}
 	return next
 }

@@ -223,7 +223,7 @@ func (e *Engine) makeRoomInReplay(seq uint64, idle *sync.WaitGroup) error {
 	}
 	idle.Wait()
 	e.replayed.Store(seq)
-	for e.checkMemory() > e.opts.MemtableSpace {
+	for e.limits.checkMemory() > e.opts.MemtableSpace {
 		if err := e.tables.AwaitOldest(); err != nil {
 			return err
 		}

@@ -75,7 +75,7 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 			e.archiver = archive.New(e.log, e.bg, archive.Options{FS: e.opts.FS, Dir: e.logDir, Folder: e.opts.Folder, Copy: e.opts.Archive, Archived: e.kick})
 			e.bg.Go(e.archiver.Run)
 		}
-		e.bg.Go(e.runMaintenance)
+		e.bg.Go(e.limits.runMaintenance)
 		if !e.opts.InStep {
 			e.bg.Go(func() { noteLogEnd(e) })
 			e.bg.Go(func() { saveNotices(e) })

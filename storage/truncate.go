@@ -121,7 +121,7 @@ func (e *Engine) forget(stores ...*table.Store) {
 		if n := len(e.dropped); n > 0 && n%maxDropped == 0 && e.taking.Load() {
 			e.log.Cut()
 			if _, _, err := e.log.Append(request.EncodeMutations(nil, nil)); err == nil && e.log.Sync() == nil {
-				e.freezeAll()
+				e.limits.freezeAll()
 			}
 		}
 	}
