@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/longlock"
+	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/arrivals"
 	"github.com/helenusdb/helenus/storage/cdc"
@@ -187,7 +188,7 @@ func (e *Engine) assemble() {
 		RebuildIndexes: e.rebuildIndexes, Partitioner: o.Partitioner, ColumnIndexSize: o.ColumnIndexSize,
 	})
 	e.views = viewHost{e.tables, e.reader, o.Partitioner.Token, e.route, e.applyDerived}
-	links := compaction.NewLimiter(int64(o.Tuning.Get(tuning.SnapshotLinks)))
+	links := throttle.New(int64(o.Tuning.Get(tuning.SnapshotLinks)))
 	o.Tuning.Watch(tuning.SnapshotLinks, func(rate int) { links.SetRate(int64(rate)) })
 	e.snapshots = &snapshot.Keeper{Root: e.root, Tables: e.tables, Partitioner: o.Partitioner, Links: links, Flush: e.Flush}
 	e.saver = &savedcache.Saver{Options: o.SavedCaches, Root: e.root, Tables: e.tables, Reader: e.reader, Tuning: o.Tuning, Keys: e.cache, Rows: e.rows}

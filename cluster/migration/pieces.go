@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -116,11 +117,10 @@ func (p *progress) show(into *admin.MigrationProgress) {
 func (r *run) pacer(ctx context.Context) func(bytes int, rest time.Duration) {
 	last := time.Now()
 	return func(bytes int, rest time.Duration) {
-		if rate := r.record().Rate; rate > 0 {
-			rest = max(rest, time.Duration(bytes)*time.Second/time.Duration(rate)-time.Since(last))
-		}
-		// The error is ignored, because reading the next page fails if ctx has ended.
+		// The errors are ignored, because reading the next page fails if ctx has ended. The rest counts toward the wait for the rate.
+		limit := throttle.Average(r.record().Rate, last)
 		_ = backoff.Sleep(ctx, rest)
+		_ = limit.Wait(ctx, int64(bytes))
 		last = time.Now()
 	}
 }

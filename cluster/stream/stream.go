@@ -26,8 +26,8 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/storage"
-	"github.com/helenusdb/helenus/storage/compaction"
 )
 
 // Throttle names one of the limits on sent bytes.
@@ -107,7 +107,7 @@ var ErrNoFiles = errors.New("the node has no SSTables")
 // Service sends and receives the streams of one node. It is safe for concurrent use.
 type Service struct {
 	opts   Options
-	limits [throttles]*compaction.Limiter
+	limits [throttles]*throttle.Limiter
 	// These two channels are semaphores. The channel "turns" holds an element for each session that is receiving files. The channel
 	// "slots" holds an element for each session that has reserved files to send.
 	turns, slots chan struct{}
@@ -122,7 +122,7 @@ func New(o Options) *Service {
 	o.Connections, o.KeepAlive = max(o.Connections, 1), cmp.Or(o.KeepAlive, 15*time.Second)
 	s := &Service{opts: o, turns: make(chan struct{}, maxReceiving), slots: make(chan struct{}, maxSending), sending: map[schema.UUID]*sending{}}
 	for i, rate := range o.Throughput {
-		s.limits[i] = compaction.NewLimiter(rate)
+		s.limits[i] = throttle.New(rate)
 	}
 	return s
 }

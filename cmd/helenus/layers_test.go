@@ -15,7 +15,7 @@ const module = "github.com/helenusdb/helenus"
 
 // importedAnywhere lists the helpers that every package may import.
 const importedAnywhere = "cql/tuning internal/backoff internal/dialer internal/immutable internal/invariant internal/longlock " +
-	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/sliceutil internal/wake"
+	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/sliceutil internal/wake internal/keylock internal/throttle"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
 var allowedImports = map[string]string{
@@ -226,6 +226,8 @@ var allowedImports = map[string]string{
 	"internal/harness":               "internal/memnet",
 	"internal/immutable":             "",
 	"internal/invariant":             "",
+	"internal/keylock":               "",
+	"internal/throttle":              "",
 	"internal/latency":               "",
 	"internal/fair":                  "cql internal/socket",
 	"internal/longlock":              "",

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/helenusdb/helenus/internal/fair"
+	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -99,7 +100,7 @@ const tickRows = 16
 type meter struct {
 	ctx    context.Context
 	job    *Job
-	limit  *Limiter
+	limit  *throttle.Limiter
 	pace   *fair.Task
 	inputs []*input
 	src    row.Source

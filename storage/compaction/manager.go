@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/fair"
+	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
@@ -82,7 +83,7 @@ const lookEvery, retryAfter = time.Minute, 5 * time.Second
 // a lock of a store. Source: org.apache.cassandra.db.compaction.CompactionManager.
 type Manager struct {
 	opts  Options
-	limit *Limiter
+	limit *throttle.Limiter
 	wake  chan struct{}
 	wait  sync.WaitGroup
 	// stop cancels ctx, which ends all jobs and the manager's loop.
@@ -145,7 +146,7 @@ func NewManager(o Options) *Manager {
 	}
 	o.Log = cmp.Or(o.Log, slog.Default())
 	m := &Manager{
-		opts: o, limit: NewLimiter(o.Throughput), wake: make(chan struct{}, 1), stores: map[schema.UUID]*member{},
+		opts: o, limit: throttle.New(o.Throughput), wake: make(chan struct{}, 1), stores: map[schema.UUID]*member{},
 		due: map[schema.UUID]bool{}, jobs: map[*Job]bool{}, concurrent: o.Concurrent, running: map[schema.UUID]map[string]bool{},
 		damaged: map[schema.UUID]map[string]bool{}, behind: map[schema.UUID]int{},
 		rand: rand.New(rand.NewPCG(uint64(o.Now().UnixNano()), 1)),

@@ -14,9 +14,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/internal/keylock"
+	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/storage/folder"
-	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -27,12 +27,12 @@ type Keeper struct {
 	Root        *folder.Root
 	Tables      *table.Set
 	Partitioner token.Partitioner
-	Links       *compaction.Limiter // snapshot_links_per_second
+	Links       *throttle.Limiter // snapshot_links_per_second
 	Flush       func(ctx context.Context, tables ...schema.UUID) error
 
 	// tags lets one caller at a time take or clear the snapshots with a tag. Its keys are in lower case, because some file
 	// systems ignore case.
-	tags       background.Turns[string]
+	tags       keylock.Set[string]
 	holds      holds
 	taken      atomic.Int64 // counts the attempts to take a table's snapshot, successful or not
 	stamped    atomic.Int64 // the last result of Stamp

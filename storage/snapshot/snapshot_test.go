@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/storage/internal/tabletest"
 	"github.com/helenusdb/helenus/storage/snapshot"
 )
@@ -14,7 +14,7 @@ import (
 func TestTake(t *testing.T) {
 	x := tabletest.New(t, false)
 	x.Flushed(1, 1)
-	k := &snapshot.Keeper{Root: x.Root, Tables: x.Set, Links: compaction.NewLimiter(0)}
+	k := &snapshot.Keeper{Root: x.Root, Tables: x.Set, Links: throttle.New(0)}
 	o := snapshot.Options{SkipFlush: true, Now: time.Unix(1000, 0)}
 	x.Must(k.Take(t.Context(), "s", o, x.Store.ID))
 	if all, err := k.List(); err != nil || len(all) != 1 || !all[0].Created.Equal(o.Now) || all[0].TablesFreed != 0 {

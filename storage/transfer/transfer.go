@@ -9,9 +9,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/keylock"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/folder"
-	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -49,7 +49,7 @@ type Service struct {
 	tables *table.Set
 	// imports allows one import or restore step at a time for each table. They share folders, so concurrent ones could import the same
 	// files twice.
-	imports background.Turns[schema.UUID]
+	imports keylock.Set[schema.UUID]
 }
 
 // New returns the service for a set of tables.

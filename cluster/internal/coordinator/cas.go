@@ -41,7 +41,7 @@ func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err
 		return false, err
 	}
 	partition := string(w.Read.Table.ID[:]) + string(w.Read.Keys[0])
-	end, ok := c.turns.take(partition, c.clock, c.timeouts.Load().CAS) // clients of this node take turns, so that their ballots do not compete
+	end, ok := c.takeTurn(partition) // clients of this node take turns, so that their ballots do not compete
 	if !ok {
 		return false, c.newRound(ctx, w.Placement, w.Read, w.Serial).timeout(0)
 	}
@@ -183,3 +183,15 @@ const (
 	firstBackoff = 5 * time.Millisecond
 	lastBackoff  = 100 * time.Millisecond
 )
+
+// takeTurn locks a partition for a conditional write. It fails if the partition stays locked for the whole timeout of such a write.
+func (c *Coordinator) takeTurn(partition string) (end func(), ok bool) {
+	if end, ok = c.turns.TryTake(partition); ok {
+		return end, true
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	defer c.clock.AfterFunc(c.timeouts.Load().CAS, cancel)()
+	end, err := c.turns.Take(ctx, partition)
+	return end, err == nil
+}

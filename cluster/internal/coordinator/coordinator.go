@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/keylock"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -62,7 +63,7 @@ type state struct {
 	cluster     Cluster
 	store       Store
 	hints       Hints
-	turns       turns
+	turns       keylock.Set[string]
 	speeds      speeds
 	yields      yields
 	// This map holds the recent read latencies, which determine the delay of speculative retries. It maps a paceKey to a *pace.

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -112,7 +113,7 @@ func (in *input) load(ctx context.Context, o Options) (Counts, error) {
 		}})
 	}
 	g, ctx := errgroup.WithContext(ctx)
-	f := &feeder{target: to, options: &o, jobs: make(chan []step, len(sessions)), began: time.Now(), told: time.Now()}
+	f := &feeder{target: to, options: &o, jobs: make(chan []step, len(sessions)), limit: throttle.Average(int64(o.Rate), time.Now()), told: time.Now()}
 	for _, s := range sessions {
 		g.Go(func() error { return s.work(f.jobs) })
 	}
@@ -148,9 +149,11 @@ func (c counted) Next() *row.Partition {
 type feeder struct {
 	*target
 	Counts
-	options     *Options
-	jobs        chan []step
-	began, told time.Time
+	options *Options
+	jobs    chan []step
+	told    time.Time
+	limit   *throttle.Limiter
+	paced   int64 // the rows for which the feeder has waited
 }
 
 // send queues a job, unless ctx ends.
@@ -158,9 +161,8 @@ func (f *feeder) send(ctx context.Context, job []step) {
 	if len(job) == 0 {
 		return
 	}
-	if rate := f.options.Rate; rate > 0 {
-		time.Sleep(time.Duration(f.Rows)*(time.Second/time.Duration(rate)) - time.Since(f.began))
-	}
+	_ = f.limit.Wait(ctx, f.Rows-f.paced) // the end of ctx is handled below
+	f.paced = f.Rows
 	if f.options.Progress != nil && time.Since(f.told) > progressEvery {
 		f.told = time.Now()
 		f.options.Progress(f.Counts)

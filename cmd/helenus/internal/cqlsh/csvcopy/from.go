@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/throttle"
 )
 
 // chunkBytes is the size at which a chunk is full even if it has few rows.
@@ -35,9 +36,10 @@ type load struct {
 	meter      *meter
 	rejects    rejects
 	todo, done chan *chunk
+	limit      *throttle.Limiter
 	underWay   int
-	// The field "read" counts the rows of all files. The field "sent" counts the rows that were not skipped.
-	read, sent, written, sources int
+	// The field "read" counts the rows of all files. The field "lastSent" counts the rows of the latest chunk that a writer has taken.
+	read, lastSent, written, sources int
 }
 
 // errEnough stops the reading of rows when the option MAXROWS is reached.
@@ -55,6 +57,7 @@ func (j *Job) From(ctx context.Context) error {
 	}
 	p.announce(st.listed)
 	l := &load{plan: p, rejects: rejects{plan: p}, todo: make(chan *chunk), done: make(chan *chunk)}
+	l.limit = throttle.Average(int64(p.rate), p.began)
 	if l.meter, err = p.newMeter(); err != nil {
 		return err
 	}
@@ -147,15 +150,13 @@ func (l *load) send(ctx context.Context, c *chunk) error {
 	if len(c.records) == 0 {
 		return ctx.Err()
 	}
-	if l.rate > 0 {
-		_ = backoff.Sleep(ctx, time.Duration(float64(l.sent)/float64(l.rate)*float64(time.Second))-time.Since(l.began))
-	}
+	_ = l.limit.Wait(ctx, int64(l.lastSent)) // the end of ctx is handled below
 	c.timestamp = l.Session.Clock.Reserve(len(c.records))
 	for ctx.Err() == nil {
 		select {
 		case l.todo <- c:
 			l.underWay++
-			l.sent += len(c.records)
+			l.lastSent = len(c.records)
 			return nil
 		case finished := <-l.done:
 			if err := l.account(finished); err != nil {
