@@ -74,8 +74,9 @@ lint: ## go vet and formatting
 fmt: ## format all Go files
 	gofmt -w .
 
-docs: build ## write the page of settings, and the chart and first table of docs/performance.md
+docs: build ## write the page of settings, the table of small files, and the chart and first table of docs/performance.md
 	$(BIN) settings > docs/configuration.md
+	$(GO) test ./storage/smallfile -run RecoveryPage -count=1 -rewrite
 	cd integration && $(GO) run ./bench/chart
 
 ci: ## what CI runs: the first two tiers and all linters

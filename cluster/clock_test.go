@@ -12,7 +12,6 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
-	"github.com/helenusdb/helenus/cluster/internal/clock"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
@@ -26,6 +25,7 @@ import (
 	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/smallfile"
 )
 
 const year = 365 * 24 * time.Hour
@@ -354,7 +354,7 @@ func TestCounterOutlivesItsFile(t *testing.T) {
 				keep(s, keeper)
 				s.must(keeper.engine.Sync())
 				disk := s.stop(keeper)
-				s.must(disk.Remove("data/" + clock.Name))
+				s.must(disk.Remove("data/" + smallfile.Clock.Name))
 				if count := s.resume(keeper, disk).clock.Count(); count < lead {
 					t.Errorf("the counter has gone back by %v", time.Duration(lead-count)*time.Microsecond)
 				}

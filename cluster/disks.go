@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -21,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/reserve"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/stall"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -135,7 +135,7 @@ var eventsID = schema.TableID("system", "local")
 // files only after writing its manifest.
 func standingShare(name string) reserve.Share {
 	switch strings.TrimSuffix(name, ".new") {
-	case metadataName, format.Name:
+	case metadataName, smallfile.Format.Name:
 		return reserve.All
 	case "manifest.journal":
 		return reserve.Half
@@ -232,7 +232,7 @@ func (d *dataDisks) inspect() error {
 	for _, dir := range listed {
 		i := slices.IndexFunc(o.Disks.More, func(given string) bool { return vfs.Same(d.plain, given, dir) })
 		if i < 0 {
-			return fmt.Errorf("the node has SSTables in %s, which is not among data_file_directories. If they were moved, delete %s", dir, path.Join(o.Dir, disks.ListName))
+			return fmt.Errorf("the node has SSTables in %s, which is not among data_file_directories. If they were moved, delete %s", dir, smallfile.Directories.Path(o.Dir))
 		}
 		mark, err := format.ReadMark(o.FS, dir)
 		switch {

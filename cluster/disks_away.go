@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/disks"
-	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -33,7 +33,7 @@ func (d *dataDisks) markAway() error {
 // away returns the additional data directories whose disks have failed or are not mounted.
 func (d *dataDisks) away() []string {
 	return sliceutil.Filter(d.opts.Disks.More, func(dir string) bool {
-		return !slices.Contains(d.Dirs(), dir) || !exists(d.plain, path.Join(dir, format.Name)) || exists(d.plain, path.Join(dir, admin.AwayMark))
+		return !slices.Contains(d.Dirs(), dir) || !exists(d.plain, smallfile.Format.Path(dir)) || exists(d.plain, path.Join(dir, admin.AwayMark))
 	})
 }
 
@@ -47,5 +47,5 @@ func (d *dataDisks) rememberStandIns() error {
 
 // mounted implements storage.Hooks.Mounted. It ignores the directories that the node has given up.
 func (d *dataDisks) mounted() bool {
-	return sliceutil.All(d.Dirs(), func(dir string) bool { return exists(d.plain, path.Join(dir, format.Name)) })
+	return sliceutil.All(d.Dirs(), func(dir string) bool { return exists(d.plain, smallfile.Format.Path(dir)) })
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -32,7 +33,7 @@ const InitMark = "init.pending"
 // freshNames are the file names that the folder of a new node may contain. An interrupted start leaves some of them behind, and an empty
 // volume has lost+found. Any other name means that the folder belongs to somebody else, unless vfs.IsClutter says that the name can be
 // ignored.
-var freshNames = []string{"lost+found", lockName, InitMark, format.Name, format.Name + ".new", metadataName, metadataName + ".new"}
+var freshNames = []string{"lost+found", lockName, InitMark, smallfile.Format.Name, smallfile.Format.Name + ".new", metadataName, metadataName + ".new"}
 
 func isFresh(name string) bool { return slices.Contains(freshNames, name) || vfs.IsClutter(name) }
 
@@ -86,7 +87,7 @@ func (o *Options) inspect(r *nodeRestore) error {
 		}
 	}
 	for _, b := range o.externalFolders() {
-		if r != nil && b.setting == "data_file_directories" && !exists(o.FS, path.Join(b.dir, format.Name)) {
+		if r != nil && b.setting == "data_file_directories" && !exists(o.FS, smallfile.Format.Path(b.dir)) {
 			// This data directory is on a new disk, and holds only files of the snapshot that is being restored.
 			continue
 		}
@@ -132,15 +133,10 @@ type externalFolder struct {
 	inherited bool
 }
 
-// homeName is the name of a file that the node writes into each external folder, such as the commit log directory. The file holds the path
-// of the node's data folder. A new node may find the path of its own data folder in that file. The new node then knows that it replaces
-// the node that last used the external folder.
-const homeName = "helenus.home"
-
-// hasHome reports whether the external folder was last used together with the data folder "home".
+// hasHome reports whether the external folder was last used together with the data folder "home". A new node then knows that it
+// replaces the node that last used the external folder.
 func (b *externalFolder) hasHome(fsys vfs.FS, home string) bool {
-	const maxPath = 64 << 10
-	text, err := vfs.ReadFile(fsys, path.Join(b.dir, homeName), maxPath)
+	text, err := smallfile.Home.Load(fsys, b.dir)
 	was, whole := strings.CutSuffix(string(text), "\n")
 	return err == nil && whole && vfs.Same(fsys, was, home)
 }
@@ -183,7 +179,7 @@ func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, ho
 		return fmt.Errorf("%s: %w", b.setting, err)
 	}
 	names = slices.DeleteFunc(names, func(n string) bool {
-		return n == "lost+found" || n == format.Name || n == format.Name+".new" || n == homeName || n == admin.AwayMark ||
+		return n == "lost+found" || n == smallfile.Format.Name || n == smallfile.Format.Name+".new" || n == smallfile.Home.Name || n == admin.AwayMark ||
 			disks.IsLabel(n) || vfs.IsClutter(n)
 	})
 	switch own := slices.IndexFunc(names, func(n string) bool { return !b.own.MatchString(n) }) < 0; {
@@ -219,7 +215,7 @@ func (n *core) markExternalFolders() error {
 			}
 		}
 		if !b.hasHome(n.opts.FS, n.opts.Dir) {
-			if err := vfs.WriteFile(n.opts.FS, path.Join(b.dir, homeName), []byte(n.opts.Dir+"\n")); err != nil {
+			if err := vfs.WriteFile(n.opts.FS, smallfile.Home.Path(b.dir), []byte(n.opts.Dir+"\n")); err != nil {
 				return fmt.Errorf("%s: %w", b.setting, err)
 			}
 		}

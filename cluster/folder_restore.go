@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"path"
-	"slices"
 
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/metadata"
@@ -18,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -33,14 +33,8 @@ import (
 func nodeCarrier(s *schema.Snapshot) *schema.Table   { return s.Table("system", "peers") }
 func schemaCarrier(s *schema.Snapshot) *schema.Table { return s.Table("system_schema", "keyspaces") }
 
-const (
-	// restoreMark is the name of a file that exists while the starting node is being restored from a snapshot. The file is empty, or holds
-	// a savedSchema that vfs.Seal has wrapped.
-	restoreMark = "restore.pending"
-	// replacedName is the file in which a restore keeps the metadata log that it has replaced.
-	replacedName   = metadataName + ".replaced"
-	maxSavedSchema = 1 << 30 // bytes
-)
+// replacedName is the file in which a restore keeps the metadata log that it has replaced.
+const replacedName = metadataName + ".replaced"
 
 // savedSchema is the schema as a snapshot carries it, encoded as JSON.
 type savedSchema struct {
@@ -100,7 +94,7 @@ func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 			r.schema, newest, r.anew = b, x.Epoch, !exists(fsys, nodeDir)
 		}
 	}
-	if r.schema == nil && !exists(fsys, r.path(restoreMark)) {
+	if r.schema == nil && !exists(fsys, smallfile.RestoreMark.Path(r.dir)) {
 		return nil, nil
 	}
 	return r, nil
@@ -127,22 +121,22 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	if r.node == nil && r.schema == nil {
 		return nil
 	}
-	if r.replaces() && exists(fsys, log) && !exists(fsys, r.path(restoreMark)) {
+	if r.replaces() && exists(fsys, log) && !exists(fsys, smallfile.RestoreMark.Path(r.dir)) {
 		if err := errors.Join(remove(fsys, r.path(replacedName)), fsys.Link(log, r.path(replacedName))); err != nil {
 			return err
 		}
 	}
 	var mark []byte
 	if r.schema != nil {
-		mark = vfs.Seal(slices.Clone(r.schema))
+		mark = smallfile.RestoreMark.Encode(r.schema)
 	}
 	// Remove the record of the node's last run. Otherwise the starting node would see that the snapshot's schema is older than in that
 	// run, and would wait for a newer schema. Tables that the snapshot lacks would also count as dropped.
-	err := errors.Join(vfs.WriteFile(fsys, r.path(restoreMark), mark), remove(fsys, r.path(manifest.RunName)), fsys.SyncDir(r.dir))
+	err := errors.Join(vfs.WriteFile(fsys, smallfile.RestoreMark.Path(r.dir), mark), remove(fsys, r.path(manifest.RunName)), fsys.SyncDir(r.dir))
 	// Also remove the node's record of its past runs. The peers still remember those runs. From this mismatch the node will learn that it
 	// was restored and lacks rows.
 	if err == nil && r.replaces() {
-		err = remove(fsys, r.path(metadata.LifeName))
+		err = remove(fsys, smallfile.Life.Path(r.dir))
 	}
 	switch {
 	case err != nil:
@@ -229,8 +223,8 @@ func (n *Node) finishRestore(ctx context.Context) error {
 	if !n.opts.Storage.Restored {
 		return nil
 	}
-	mark := path.Join(n.opts.Dir, restoreMark)
-	b, err := vfs.ReadSealed(n.opts.FS, mark, maxSavedSchema)
+	mark := smallfile.RestoreMark.Path(n.opts.Dir)
+	b, err := smallfile.RestoreMark.Load(n.opts.FS, n.opts.Dir)
 	if err == nil && len(b) > 0 {
 		err = n.restoreSchema(ctx, b)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -99,7 +100,7 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 			for i, cut := range cuts {
 				n := open(cut)
 				got, err := n.Tables.tally(t.Context(), table, 0, row.LastExpiry)
-				if err != nil || got.Rows != 1 || (n.self.ID == host) != withNode || exists(cut, "/d/"+restoreMark) {
+				if err != nil || got.Rows != 1 || (n.self.ID == host) != withNode || exists(cut, "/d/"+smallfile.RestoreMark.Name) {
 					t.Errorf("with the node %v, cut %d of %d: %d rows, host id %v, was %v: %v", withNode, i, len(cuts), got.Rows, n.self.ID, host, err)
 				}
 				must(n.Close())
@@ -111,9 +112,9 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 // expectDamagedMarkRefused flips a bit in the last mark that a power cut has left. The JSON stays valid.
 func expectDamagedMarkRefused(t *testing.T, cuts []*vfs.Mem, open func(vfs.FS) (*Node, error)) {
 	t.Helper()
-	const name = "/d/" + restoreMark
+	name := smallfile.RestoreMark.Path("/d")
 	for _, cut := range slices.Backward(cuts) {
-		mark, err := vfs.ReadFile(cut, name, maxSavedSchema)
+		mark, err := vfs.ReadFile(cut, name, smallfile.RestoreMark.Limit)
 		if err != nil {
 			continue
 		}

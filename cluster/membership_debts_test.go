@@ -11,7 +11,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/internal/handover"
-	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -20,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -215,7 +215,7 @@ func TestForcedMoveHidesDoubtfulRows(t *testing.T) {
 		var full atomic.Bool
 		s := newSkewed(t, func(o *Options) {
 			o.FS = &vfs.Faulty{FS: o.FS, Hook: func(op vfs.Op, name string) error {
-				if op == vfs.OpCreate && full.Load() && strings.Contains(name, refill.Name) {
+				if op == vfs.OpCreate && full.Load() && strings.Contains(name, smallfile.LostRows.Name) {
 					return syscall.ENOSPC
 				}
 				return nil

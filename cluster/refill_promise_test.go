@@ -29,6 +29,7 @@ import (
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -85,7 +86,7 @@ var interludes = map[string]func(*lossStory){
 		s.forgetMarks()
 		s.restart(s.stop, func(disk *vfs.Mem) {
 			b, err := json.Marshal(clock.Past{Own: s.now().UnixMicro(), Count: s.now().UnixMicro()})
-			s.must(err, vfs.ReplaceFile(disk, "data/"+clock.Name, vfs.Seal(b)))
+			s.must(err, vfs.ReplaceFile(disk, "data/"+smallfile.Clock.Name, vfs.Seal(b)))
 		}, s.nodes...)
 	},
 	"older witnesses": (*lossStory).ageWitnesses,

@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
@@ -88,7 +89,7 @@ func TestSnapshot(t *testing.T) {
 		all[2].ID != b.ID || all[2].TablesFreed != 0 || all[2].Freed == 0 || all[2].Size <= all[2].Freed {
 		t.Fatalf("%+v, %v", all, err)
 	}
-	manifest, err := vfs.ReadSealed(fs, path.Join(folder.Dir("/d", b), "snapshots/s2/manifest.json"), 1000)
+	manifest, err := smallfile.SnapshotManifest.Load(fs, path.Join(folder.Dir("/d", b), "snapshots/s2"))
 	if want := "{\n  \"files\": [\n    \"nb-1-big-Data.db\"\n  ],\n  \"created_at\": \"2026-11-25T14:54:50.252Z\",\n" +
 		"  \"expires_at\": \"2026-11-25T15:54:50.252Z\",\n  \"ephemeral\": false\n}\n"; err != nil || string(manifest) != want {
 		t.Errorf("manifest %s, %v", manifest, err)

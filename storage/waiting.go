@@ -17,8 +17,8 @@ import (
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/table"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // A schema can be older than the data. That happens if the metadata log was restored from a backup, or was begun anew on a node that
@@ -30,8 +30,7 @@ import (
 // replayed mutations, in the same record format as the commit log.
 const waitingName = "waiting-%x.journal"
 
-// sizeSuffix is the name suffix of the file that records a journal's length. Such a file accompanies each journal that holds the mutations
-// of a table missing from the schema. Without the file, a journal that damage has cut short would look complete.
+// sizeSuffix turns the name of such a journal into the name of its smallfile.WaitingSize.
 const sizeSuffix = ".size"
 
 // waitingBatch is how many bytes of mutations a replay collects for a table that the schema lacks, before it appends them to that table's
@@ -106,8 +105,8 @@ func (s *strays) finish() error {
 			return err
 		}
 		if t.journal != nil {
-			size := vfs.Seal(strconv.AppendInt(nil, t.journal.Size(), 10))
-			if err := vfs.ReplaceFile(s.root.FS, waitingPath(s.root.Dir, id)+sizeSuffix, size); err != nil {
+			size := strconv.AppendInt(nil, t.journal.Size(), 10)
+			if err := sizeFile(waitingPath(s.root.Dir, id)).Save(s.root.FS, s.root.Dir, size); err != nil {
 				return err
 			}
 		}
@@ -200,10 +199,15 @@ func (e *Engine) applyWaiting(st *table.Store) error {
 	return errors.Join(e.opts.FS.Remove(name), e.opts.FS.SyncDir(e.dir))
 }
 
+// sizeFile returns the file that records a journal's length.
+func sizeFile(journal string) smallfile.File {
+	return smallfile.WaitingSize.Named(path.Base(journal) + sizeSuffix)
+}
+
 // forgetSize removes the file that records a journal's length. If the journal is shorter than recorded, it first reports that writes are
 // lost.
 func forgetSize(o *Options, journal string) error {
-	text, err := vfs.ReadSealed(o.FS, journal+sizeSuffix, 1<<10)
+	text, err := sizeFile(journal).Load(o.FS, path.Dir(journal))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

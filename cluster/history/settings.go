@@ -6,34 +6,32 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 
 	"github.com/helenusdb/helenus/internal/event"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// settingsName is the file with the settings that were last in force, as sealed JSON. It shows what a restart has changed.
-const settingsName = "history-settings.journal"
-
 // loadSettings returns the saved settings, or nil if they are lost.
 func loadSettings(fs vfs.FS, dir string) (saved map[string]string) {
-	if text, err := vfs.ReadSealed(fs, path.Join(dir, settingsName), 4*maxRecord); err != nil || json.Unmarshal(text, &saved) != nil {
+	if smallfile.LastSettings.LoadJSON(fs, dir, &saved) != nil {
 		return nil
 	}
 	return saved
 }
 
+// saveSettings overwrites the file in place, because the history never waits for a sync.
 func saveSettings(fs vfs.FS, dir string, settings map[string]string) error {
 	text, err := json.Marshal(settings)
 	if err != nil {
 		return err
 	}
-	f, err := fs.Create(path.Join(dir, settingsName))
+	f, err := fs.Create(smallfile.LastSettings.Path(dir))
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteAt(vfs.Seal(text), 0)
+	_, err = f.WriteAt(smallfile.LastSettings.Encode(text), 0)
 	return errors.Join(err, f.Close())
 }
 

@@ -4,22 +4,16 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
-	"io/fs"
 	"math/rand/v2"
 	"net/netip"
-	"path"
 	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/longlock"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
-
-// LifeName is the name of a file next to the metadata log. The file records when this node ran, and when each peer was last known to run.
-// These times reveal whether a node was started from an older copy of its data folder.
-const LifeName = "node.life"
 
 const (
 	// beatEvery is how often a node makes a beat: it saves the current time as proof that it ran, and reports that time to some peers. A
@@ -31,7 +25,6 @@ const (
 	// times.
 	beatStride = 1 << 16
 	maxGaps    = 16
-	maxLife    = 4 << 20 // bytes
 )
 
 // span is the time between two readings of a node's own clock, in Unix microseconds.
@@ -76,7 +69,7 @@ func (h *history) gapBefore(beat int64) *span {
 	return nil
 }
 
-// lifeRecord is the content of the file LifeName, which is stored as JSON with a checksum.
+// lifeRecord is the content of the file smallfile.Life, which is stored as JSON with a checksum.
 type lifeRecord struct {
 	Host schema.UUID `json:"host"`
 	history
@@ -109,11 +102,11 @@ type logPlace struct {
 	Index      uint64 `json:"index"`
 }
 
-// life holds the content of the file LifeName, and facts about the current run of the node.
+// life holds the content of the file smallfile.Life, and facts about the current run of the node.
 type life struct {
 	lifeRecord
-	fs   vfs.FS
-	path string
+	fs  vfs.FS
+	dir string
 	// This field is the start time of the current run, in Unix microseconds. If the clock has gone back, the value is raised above every
 	// time that an earlier run has saved in this folder.
 	began int64
@@ -139,15 +132,15 @@ type life struct {
 	}
 }
 
-// openLife reads the file that records when this node ran (LifeName). A file that is damaged or belongs to another node is treated as
+// openLife reads the file that records when this node ran (smallfile.Life). A file that is damaged or belongs to another node is treated as
 // missing. The peers then remember runs of which the node has no record, so the node concludes that its folder is an older copy.
 func openLife(fsys vfs.FS, dir string, host schema.UUID, now time.Time) (*life, error) {
-	l := &life{fs: fsys, path: path.Join(dir, LifeName)}
-	b, err := l.read()
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	l := &life{fs: fsys, dir: dir}
+	err := smallfile.Life.LoadJSON(fsys, dir, &l.lifeRecord)
+	if smallfile.Life.Fatal(err) {
 		return nil, err
 	}
-	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, &l.lifeRecord) != nil || l.Host != host {
+	if err != nil || l.Host != host {
 		l.lifeRecord = lifeRecord{Host: host}
 	}
 	if l.Seen == nil {
@@ -158,24 +151,6 @@ func openLife(fsys vfs.FS, dir string, host schema.UUID, now time.Time) (*life, 
 	}
 	l.began, l.wall = max(now.UnixMicro(), l.Beat+1), now.UnixMicro()
 	return l, nil
-}
-
-func (l *life) read() ([]byte, error) {
-	info, err := l.fs.Stat(l.path)
-	if err != nil {
-		return nil, err
-	}
-	f, err := l.fs.Open(l.path)
-	if err != nil {
-		return nil, err
-	}
-	// The file was only read, so an error from Close loses nothing.
-	defer func() { _ = f.Close() }()
-	b := make([]byte, min(info.Size, maxLife))
-	if n, err := f.ReadAt(b, 0); n < len(b) {
-		return nil, err
-	}
-	return b, nil
 }
 
 // save replaces the file atomically and durably, unless its content would stay the same.
@@ -194,7 +169,7 @@ func (l *life) prepareSave() func() error {
 		}
 		if !bytes.Equal(b, f.saved) {
 			f.saved = nil
-			if err := vfs.ReplaceFile(l.fs, l.path, vfs.Seal(bytes.Clone(b))); err != nil {
+			if err := smallfile.Life.Save(l.fs, l.dir, b); err != nil {
 				return err
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -27,14 +28,14 @@ func TestDamagedLife(t *testing.T) {
 	if err := written.save(); err != nil {
 		t.Fatal(err)
 	}
-	sound, err := vfs.ReadFile(fsys, LifeName, maxLife)
+	sound, err := vfs.ReadFile(fsys, smallfile.Life.Name, smallfile.Life.Limit)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range sound {
 		bad := bytes.Clone(sound)
 		bad[i] ^= 1
-		if err := vfs.WriteFile(fsys, LifeName, bad); err != nil {
+		if err := vfs.WriteFile(fsys, smallfile.Life.Name, bad); err != nil {
 			t.Fatal(err)
 		}
 		if got := open().lifeRecord; !reflect.DeepEqual(got, written.lifeRecord) && !reflect.DeepEqual(got, missing.lifeRecord) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -175,7 +176,7 @@ func copyOfNode(t *testing.T, n *node, stateOnly bool) *vfs.Mem {
 	if stateOnly {
 		state, _ := n.machine.State().encode()
 		d, err := openDisk(disk, "metadata.log", nil, nil)
-		if err != nil || d.forget(state) != nil || disk.Remove(LifeName) != nil {
+		if err != nil || d.forget(state) != nil || disk.Remove(smallfile.Life.Name) != nil {
 			t.Fatal(err)
 		}
 	}

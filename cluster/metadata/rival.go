@@ -54,5 +54,5 @@ func (m *Machine) rivalled() error {
 		"no rows when it was called. Set its folder %s aside, and start it with --seeds %v. If it has lost its earlier folder, add "+
 		"--replace-address %v, or the address that it had. To keep it as a cluster of its own, start it at another address. Rows in a folder "+
 		"that was set aside can be loaded with %s FOLDER",
-		m.opts.Self.Cluster, m.life.Rival, path.Dir(m.life.path), m.life.Rival, m.place().Internode, loadCommand)
+		m.opts.Self.Cluster, m.life.Rival, path.Clean(m.life.dir), m.life.Rival, m.place().Internode, loadCommand)
 }

@@ -14,12 +14,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
-
-// loginName is the name of the file in the node's folder that holds the credentials for the origin. Snapshots and backups do not include
-// it.
-const loginName = "origin.login"
 
 // logins keeps the credentials for the origin. It is safe for concurrent use.
 type logins struct {
@@ -39,7 +36,7 @@ var errNoLogin = errors.New("the login for the origin is lost: give it again by 
 
 func (l *logins) find(id schema.UUID) (admin.OriginLogin, error) {
 	var saved savedLogin
-	if b, err := vfs.ReadSealed(l.fs, path.Join(l.dir, loginName), 1<<20); err != nil || json.Unmarshal(b, &saved) != nil {
+	if smallfile.OriginLogin.LoadJSON(l.fs, l.dir, &saved) != nil {
 		// The file is missing or damaged. Another node may still have the login.
 		saved = savedLogin{}
 	}
@@ -71,7 +68,7 @@ func (s *Service) login(ctx context.Context, id schema.UUID) (admin.OriginLogin,
 	}
 	b, err := json.Marshal(saved)
 	if err == nil {
-		err = vfs.ReplaceFile(l.fs, path.Join(l.dir, loginName), vfs.Seal(append(b, '\n')))
+		err = smallfile.OriginLogin.Save(l.fs, l.dir, append(b, '\n'))
 	}
 	if err != nil {
 		s.o.Log.Warn("The login for the origin was not saved: after a restart the node must ask another for it", slog.Any("reason", err))
@@ -82,7 +79,7 @@ func (s *Service) login(ctx context.Context, id schema.UUID) (admin.OriginLogin,
 // DeleteLogin removes the origin's credentials from a node's folder, including a half-written file that a crash has left. It is exported
 // for a node that was removed from its cluster. Such a node cannot start, but must still be able to delete the credentials.
 func DeleteLogin(fsys vfs.FS, dir string) (failed error) {
-	for _, name := range []string{loginName, loginName + ".new"} {
+	for _, name := range []string{smallfile.OriginLogin.Name, smallfile.OriginLogin.Name + ".new"} {
 		if err := fsys.Remove(path.Join(dir, name)); err == nil {
 			failed = errors.Join(failed, fsys.SyncDir(dir))
 		} else if !errors.Is(err, fs.ErrNotExist) {
@@ -130,7 +127,7 @@ func (s *Service) forgetEverywhere(ctx context.Context) (notes []string) {
 	for _, a := range answers {
 		if a.Error != "" {
 			notes = append(notes, fmt.Sprintf("Node %s may still have the origin's login (%s). It deletes the file %s when it runs. If it never will, delete that file.",
-				a.Node.Address, a.Error, loginName))
+				a.Node.Address, a.Error, smallfile.OriginLogin.Name))
 		}
 	}
 	return notes

@@ -27,6 +27,7 @@ import (
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
+	"github.com/helenusdb/helenus/storage/smallfile"
 )
 
 // move is one simulated migration, with its clients, its operator and its faults.
@@ -142,7 +143,7 @@ func (m *move) run() {
 	}
 	m.runUntil(2*time.Second, func() bool { return false })
 	for _, h := range m.hosts {
-		if _, err := h.disk.Stat("data/" + loginName); err == nil && h.life.Load() != nil && !m.Failed() {
+		if _, err := h.disk.Stat("data/" + smallfile.OriginLogin.Name); err == nil && h.life.Load() != nil && !m.Failed() {
 			m.Errorf("host %d still has the login", h.self.ID[0])
 		}
 	}

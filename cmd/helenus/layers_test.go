@@ -45,8 +45,8 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/cqlsh/csvcopy": "cql cql/client cql/client/display cql/client/remote cql/client/script cql/types cql/wire",
 	"cmd/helenus/fql":                    "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/loader":        "cluster cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row storage/sstable storage/vfs",
-	"cluster/instance/lastbackup":        "cluster/admin storage/vfs",
-	"cluster/instance/protections":       "storage/vfs",
+	"cluster/instance/lastbackup":        "cluster/admin storage/vfs storage/smallfile",
+	"cluster/instance/protections":       "storage/vfs storage/smallfile",
 	"cluster/instance/outside":           "",
 	"cluster/instance/rehearsal":         "",
 
@@ -60,7 +60,7 @@ var allowedImports = map[string]string{
 	"internal/event":           "",
 	"internal/cost":            "",
 	"cql/statements":           "cql/schema cql/types",
-	"cluster/history":          "cql/statements storage/vfs",
+	"cluster/history":          "cql/statements storage/vfs storage/smallfile",
 	"cluster/instance/insight": "cluster cluster/admin cluster/history cql/schema cql/statements internal/redact storage/vfs",
 
 	"cluster/localring": "cluster/faultnet cluster/instance cluster/instance/config storage/vfs",
@@ -76,7 +76,7 @@ var allowedImports = map[string]string{
 		"cluster/instance/keysource cluster/instance/sinks cluster/instance/outside cluster/instance/protections",
 	"cluster/instance/sinks": "cluster/feed cluster/feed/envelope cluster/instance/secret cql/certs",
 	"cluster/migration": "storage/snapshot cluster cluster/admin cluster/foreign cluster/internal/origin cluster/metadata cluster/ring cql cql/schema cql/token " +
-		"cql/types parser planner planner/exec storage/merge storage/request storage/row storage/vfs",
+		"cql/types parser planner planner/exec storage/merge storage/request storage/row storage/vfs storage/smallfile",
 	"cluster/internal/origin": "cluster/admin cluster/ring cql cql/schema internal/socket cql/token cql/types planner planner/exec storage/request " +
 		"storage/row",
 	"cluster": "cluster/admin cluster/history cql/statements cluster/checkup cluster/foreign cluster/hint cluster/internal/autorepair cluster/internal/clock " +
@@ -87,7 +87,7 @@ var allowedImports = map[string]string{
 		"internal/workers planner/exec storage storage/archive storage/arrivals storage/cdc storage/compaction storage/disks " +
 		"storage/folder storage/format storage/manifest storage/request storage/reserve storage/row storage/sampler " +
 		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs cluster/internal/atrest storage/crypt " +
-		"cluster/feed storage/notice cluster/internal/health storage/stall storage/offline",
+		"cluster/feed storage/notice cluster/internal/health storage/stall storage/offline storage/smallfile",
 	"cluster/internal/health": "cluster/messaging cluster/metadata cql storage/stall",
 	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/internal/coordinator cluster/messaging cluster/metadata cluster/ring cql internal/redact " +
 		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
@@ -96,7 +96,7 @@ var allowedImports = map[string]string{
 		"storage/sstable storage/transfer storage/vfs",
 	"cluster/instance/keysource": "cluster/instance/outside cluster/instance/secret cql/certs storage/crypt",
 	"cluster/instance/secret":    "cluster/instance/outside internal/textfile",
-	"cluster/internal/atrest":    "cluster/admin storage/crypt storage/disks storage/vfs",
+	"cluster/internal/atrest":    "cluster/admin storage/crypt storage/disks storage/vfs storage/smallfile",
 	"cluster/checkup":            "cluster/admin cluster/internal/stuck cluster/ring cql cql/guardrail",
 	"cluster/internal/sampling":  "cluster/admin cql/schema storage/request storage/sampler internal/redact",
 	"cluster/internal/tracing":   "cluster/internal/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
@@ -112,8 +112,8 @@ var allowedImports = map[string]string{
 		"cluster/internal/clock cluster/internal/tableevents storage/reading storage/request storage/row storage/sampler storage/sstable",
 	"cluster/internal/transaction": "cluster/internal/coordinator cluster/internal/paxos cluster/internal/refill cluster/internal/stuck cluster/messaging " +
 		"cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
-	"cluster/internal/refill": "cluster/internal/coordinator cluster/ring cql/schema cql/token storage storage/compaction storage/request storage/row storage/vfs",
-	"cluster/internal/clock":  "cluster/messaging cql/schema storage/vfs",
+	"cluster/internal/refill": "cluster/internal/coordinator cluster/ring cql/schema cql/token storage storage/compaction storage/request storage/row storage/vfs storage/smallfile",
+	"cluster/internal/clock":  "cluster/messaging cql/schema storage/vfs storage/smallfile",
 	"cluster/hint":            "cluster/messaging cql/schema storage/format storage/vfs",
 	"cluster/internal/coordinator": "cluster/internal/paxos cluster/internal/stuck cluster/messaging cluster/ring cql internal/latency cql/schema cql/token " +
 		"storage/answer storage/merge storage/request storage/row",
@@ -123,7 +123,7 @@ var allowedImports = map[string]string{
 		"storage/compaction storage/request storage/row",
 	"cluster/admin":           "cql cql/audit cql/schema storage/cdc cql/statements",
 	"cluster/stream":          "cql/schema cql/token storage storage/compaction storage/sstable storage/transfer",
-	"cluster/metadata":        "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token storage/commitlog storage/format storage/vfs",
+	"cluster/metadata":        "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token storage/commitlog storage/format storage/vfs storage/smallfile",
 	"cluster/internal/loop":   "cluster/messaging",
 	"cluster/internal/seeds":  "",
 	"cluster/internal/gossip": "cluster/messaging",
@@ -149,21 +149,21 @@ var allowedImports = map[string]string{
 		"storage/folder storage/format storage/internal/background storage/internal/cache storage/internal/index " +
 		"storage/internal/indexing storage/internal/materialized storage/internal/memtable storage/manifest storage/merge " +
 		"storage/reading storage/request storage/row storage/sampler storage/savedcache storage/snapshot storage/sstable " +
-		"storage/table storage/transfer storage/vfs storage/notice",
+		"storage/table storage/transfer storage/vfs storage/notice storage/smallfile",
 	"storage/transfer": "cql/schema cql/token storage/commitlog storage/disks storage/folder storage/internal/background storage/manifest " +
 		"storage/request storage/row storage/sstable storage/table storage/vfs",
 	"storage/offline": "cql/schema cql/types storage/compaction storage/folder storage/format storage/manifest storage/merge storage/row " +
 		"storage/snapshot storage/sstable storage/table storage/vfs storage/commitlog storage/internal/memtable storage/notice storage/request",
 	"storage/snapshot": "cql/schema cql/token cql/types storage/commitlog storage/compaction storage/folder storage/internal/background " +
 		"storage/internal/memtable storage/manifest storage/merge storage/request storage/row storage/sstable storage/table " +
-		"storage/vfs",
+		"storage/vfs storage/smallfile",
 	"storage/savedcache": "cql/schema storage/commitlog storage/folder storage/internal/cache storage/internal/rowcache storage/manifest " +
 		"storage/reading storage/request storage/row storage/sstable storage/table storage/vfs",
 	"storage/archive": "storage/crypt cql/schema storage/commitlog storage/format storage/internal/background storage/notice storage/request storage/row storage/vfs",
 	"storage/reading": "cql cql/guardrail internal/latency cql/schema cql/token storage/answer storage/attached storage/compaction " +
 		"storage/internal/index storage/internal/indexing storage/internal/interval storage/internal/rowcache storage/manifest " +
 		"storage/merge storage/request storage/row storage/sampler storage/sstable storage/table internal/redact",
-	"storage/arrivals": "cql/schema cql/token storage/compaction storage/row storage/table storage/vfs",
+	"storage/arrivals": "cql/schema cql/token storage/compaction storage/row storage/table storage/vfs storage/smallfile",
 	"storage/internal/indexing": "cql/schema cql/token storage/attached storage/compaction storage/internal/background storage/request storage/row " +
 		"storage/sstable storage/table",
 	"storage/internal/tabletest": "cql/schema cql/token cql/types storage/folder storage/internal/background storage/manifest storage/request storage/row " +
@@ -172,7 +172,7 @@ var allowedImports = map[string]string{
 		"storage/folder storage/internal/background storage/internal/cache storage/internal/index storage/internal/interval " +
 		"storage/internal/memtable storage/manifest storage/request storage/row storage/sstable storage/vfs",
 	"storage/folder":              "storage/crypt cql/schema storage/commitlog storage/format storage/internal/background storage/manifest storage/sstable storage/vfs",
-	"storage/manifest":            "cql/schema storage/commitlog storage/compaction storage/format storage/row storage/sstable storage/vfs",
+	"storage/manifest":            "cql/schema storage/commitlog storage/compaction storage/format storage/row storage/sstable storage/vfs storage/smallfile",
 	"storage/internal/background": "storage/commitlog",
 	"storage/compaction":          "cql/guardrail cql/schema cql/token storage/merge storage/row storage/sstable storage/vfs",
 	"storage/attached": "cql/schema cql/token cql/types storage/internal/cache storage/internal/index storage/internal/slab storage/request " +
@@ -183,7 +183,7 @@ var allowedImports = map[string]string{
 	"storage/internal/rowcache":     "cql/schema cql/token storage/row",
 	"storage/cdc":                   "cql/schema cql/types storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/notice":                "cql/schema storage/commitlog storage/format storage/request storage/row storage/vfs",
-	"storage/disks":                 "storage/sstable storage/vfs",
+	"storage/disks":                 "storage/sstable storage/vfs storage/smallfile",
 	"storage/crypt":                 "storage/vfs",
 	"storage/stall":                 "storage/vfs",
 	"storage/reserve":               "storage/vfs",
@@ -198,7 +198,8 @@ var allowedImports = map[string]string{
 	"storage/internal/slab":     "storage/internal/prefetch",
 	"storage/internal/prefetch": "",
 	"storage/commitlog":         "storage/format storage/vfs",
-	"storage/format":            "storage/vfs",
+	"storage/format":            "storage/vfs storage/smallfile",
+	"storage/smallfile":         "storage/vfs",
 	"storage/vfs":               "",
 	"storage/request":           "cql cql/schema cql/token cql/types storage/row",
 	"storage/row":               "cql/schema cql/token cql/types",

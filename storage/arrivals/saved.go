@@ -3,20 +3,15 @@ package arrivals
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
-	"path"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// fileName names the file in the engine's folder that preserves the repair baselines across a restart. The file holds JSON with a
-// checksum. If it is missing or damaged, the next repair round compares all data.
-const fileName = "arrivals.json"
-
-// saved is the entry of a table in the file.
+// saved is the entry of a table in the file smallfile.Arrivals.
 type saved struct {
 	// SSTables is a checksum of the table's list of SSTables. The baselines are valid only for exactly that list. So they become invalid
 	// if the SSTables change and the baselines are not saved again. That happens in a restore, in a run that crashes, and in a run of an
@@ -52,21 +47,13 @@ func (t *Tracker) Save(fsys vfs.FS, dir string) error {
 	if len(out) == 0 {
 		return nil
 	}
-	b, err := json.Marshal(out)
-	if err != nil {
-		return err
-	}
-	return vfs.ReplaceFile(fsys, path.Join(dir, fileName), vfs.Seal(b))
+	return smallfile.Arrivals.SaveJSON(fsys, dir, out)
 }
 
 // Load takes over the saved baselines of the tables whose SSTables are unchanged. Call it before compactions start.
 func (t *Tracker) Load(fsys vfs.FS, dir string) {
-	b, err := vfs.ReadFile(fsys, path.Join(dir, fileName), 1<<30)
-	if err == nil {
-		b, err = vfs.Unseal(b)
-	}
 	var in map[schema.UUID]saved
-	if err != nil || json.Unmarshal(b, &in) != nil {
+	if smallfile.Arrivals.LoadJSON(fsys, dir, &in) != nil {
 		return
 	}
 	t.mu.Lock()

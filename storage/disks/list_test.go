@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -15,10 +16,10 @@ func TestDamagedList(t *testing.T) {
 		"/b\n/c\n": true, "": false, "/b": false, "/b\n\x00\x00\n": false,
 	} {
 		mem := vfs.NewMem()
-		if err := errors.Join(mem.MkdirAll("/a"), vfs.WriteFile(mem, "/a/"+ListName, []byte(text))); err != nil {
+		if err := errors.Join(mem.MkdirAll("/a"), vfs.WriteFile(mem, "/a/"+smallfile.Directories.Name, []byte(text))); err != nil {
 			t.Fatal(err)
 		}
-		if dirs, err := Listed(mem, "/a"); (err == nil) != sound || !sound && !strings.Contains(err.Error(), "/a/"+ListName) {
+		if dirs, err := Listed(mem, "/a"); (err == nil) != sound || !sound && !strings.Contains(err.Error(), "/a/"+smallfile.Directories.Name) {
 			t.Errorf("%q gives %q, %v", text, dirs, err)
 		}
 	}

@@ -4,25 +4,19 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Name is the name of the file that identifies the owner of a folder. Its first line has the format version. In folders outside the data
-// folder, a second line has the node's id. A checksum line (vfs.Seal) follows these two lines:
+// Mark is the content of the file smallfile.Format, which identifies the owner of a folder. Its first line has the format version. In
+// folders outside the data folder, a second line has the node's id. A checksum line follows these two lines:
 //
 //	helenus format 1
 //	node 5b6962dd-3f90-4c93-8f61-eabfa4a803e2
-const Name = "helenus.format"
-
-// maxMark is the maximum size of a helenus.format file in bytes.
-const maxMark = 4 << 10
-
-// Mark is the content of a folder's helenus.format file.
 type Mark struct {
 	Version Version
 	Node    string // "" in the data folder
@@ -31,26 +25,16 @@ type Mark struct {
 // ReadMark reads the helenus.format file of a folder. It returns nil if there is no such file. The error is a NewerError if this program
 // does not know the version.
 func ReadMark(fsys vfs.FS, dir string) (*Mark, error) {
-	name := path.Join(dir, Name)
-	info, err := fsys.Stat(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	f, err := fsys.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = f.Close() }() // only read, so nothing can be lost
-	b := make([]byte, min(info.Size, maxMark))
-	if n, err := f.ReadAt(b, 0); n < len(b) {
-		return nil, fmt.Errorf("read %s: %w", name, err)
-	}
 	const advice = "Delete it if it is damaged: the node writes it again"
-	if b, err = vfs.Unseal(b); err != nil {
-		return nil, fmt.Errorf("%s: %w. %s", name, err, advice)
+	name := smallfile.Format.Path(dir)
+	b, err := smallfile.Format.Load(fsys, dir)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case errors.Is(err, vfs.ErrDamaged):
+		return nil, fmt.Errorf("%w. %s", err, advice)
+	case err != nil:
+		return nil, err
 	}
 	m := &Mark{}
 	first, rest, _ := strings.Cut(string(b), "\n")
@@ -68,7 +52,7 @@ func (m *Mark) Write(fsys vfs.FS, dir string) error {
 	if m.Node != "" {
 		text += "node " + m.Node + "\n"
 	}
-	return vfs.ReplaceFile(fsys, path.Join(dir, Name), vfs.Seal([]byte(text)))
+	return smallfile.Format.Save(fsys, dir, []byte(text))
 }
 
 // Carrier is an open file that stores its format version.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -127,7 +128,7 @@ func TestStepUpPowerCut(t *testing.T) {
 func TestMarkDamaged(t *testing.T) {
 	for _, text := range []string{"", "helenus format", "helenus format 0\n", "cassandra format 1\n", strings.Repeat("x", 10000)} {
 		fsys := vfs.NewMem()
-		f, err := fsys.Create(Name)
+		f, err := fsys.Create(smallfile.Format.Name)
 		if err == nil {
 			_, err = f.WriteAt([]byte(text), 0)
 		}

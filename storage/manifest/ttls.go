@@ -1,28 +1,23 @@
 package manifest
 
 import (
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"log/slog"
 	"maps"
-	"path"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
-
-// ttlFileName names the file in the engine's folder that holds the longest TTL of each table with expiring values. The file is JSON with a
-// checksum line.
-const ttlFileName = "longest-ttl.json"
 
 // TTLs durably records the longest TTL that each table's values have ever had. That TTL cannot be derived from the SSTables, because
 // flushes and compactions drop overwritten values.
 type TTLs struct {
-	fs   vfs.FS
-	name string
+	fs  vfs.FS
+	dir string
 	// These flags are true if the file was missing, or damaged, when it was opened.
 	missing, damaged bool
 
@@ -32,15 +27,15 @@ type TTLs struct {
 
 // Open reads the file in an engine's folder.
 func (f *TTLs) Open(fsys vfs.FS, dir string) error {
-	f.fs, f.name, f.saved = fsys, path.Join(dir, ttlFileName), map[schema.UUID]int32{}
-	b, err := vfs.ReadFile(fsys, f.name, 64<<20)
+	f.fs, f.dir, f.saved = fsys, dir, map[schema.UUID]int32{}
+	err := smallfile.LongestTTLs.LoadJSON(fsys, dir, &f.saved)
 	if f.missing = errors.Is(err, fs.ErrNotExist); f.missing {
 		return nil
 	}
-	if err != nil {
+	if smallfile.LongestTTLs.Fatal(err) {
 		return err
 	}
-	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, &f.saved) != nil || f.saved == nil {
+	if err != nil || f.saved == nil {
 		f.saved, f.damaged = map[schema.UUID]int32{}, true
 	}
 	return nil
@@ -64,7 +59,7 @@ func (f *TTLs) Recover(lost []schema.UUID, names []string, log *slog.Logger) {
 	}
 	if f.damaged || len(names) > 0 {
 		log.Warn("The record of the longest TTLs is missing or damaged. Until a table is truncated, its expired values wait for a repair as tombstones do",
-			slog.String("file", f.name), slog.Any("tables", names))
+			slog.String("file", smallfile.LongestTTLs.Path(f.dir)), slog.Any("tables", names))
 		// A failure is only logged, because the next start finds the same file and recovers again.
 		if err := f.write(f.saved); err != nil {
 			log.Warn("The record of the longest TTLs is not written", slog.Any("reason", err))
@@ -103,7 +98,5 @@ func (f *TTLs) Set(table schema.UUID, longest func() int32) error {
 }
 
 func (f *TTLs) write(records map[schema.UUID]int32) error {
-	// Marshal cannot fail for this type.
-	b, _ := json.Marshal(records)
-	return vfs.ReplaceFile(f.fs, f.name, vfs.Seal(b))
+	return smallfile.LongestTTLs.SaveJSON(f.fs, f.dir, records)
 }

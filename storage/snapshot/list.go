@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -99,7 +99,7 @@ func (sn *Keeper) clearTag(found []Snapshot, taken int64, pick func(*Snapshot) b
 // removeSnapshot removes a snapshot's folder, manifest first, and then the parent folders that are empty.
 func (sn *Keeper) removeSnapshot(dir string) error {
 	fsys := sn.Root.FS
-	if err := fsys.Remove(path.Join(dir, snapshotManifest)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := fsys.Remove(smallfile.SnapshotManifest.Path(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	// The folder may be gone, because another caller may have cleared the snapshot.
@@ -164,7 +164,7 @@ func (sn *Keeper) respell(s *Snapshot, live string) {
 		return
 	}
 	// If the schema file cannot be read, the spelling of the folder's name is kept.
-	text, _ := vfs.ReadFile(sn.Root.FS, path.Join(s.dir, snapshotSchema), maxSnapshotManifest)
+	text, _ := vfs.ReadFile(sn.Root.FS, path.Join(s.dir, snapshotSchema), maxSnapshotSchema)
 	if m := createdIn.FindSubmatch(text); m != nil && strings.EqualFold(string(m[1]), s.Keyspace) {
 		s.Keyspace = string(m[1])
 	}
@@ -194,18 +194,18 @@ func (sn *Keeper) measure(s *Snapshot, live string) error {
 			s.TablesFreed += info.Size
 		}
 	}
-	b, err := vfs.ReadFile(fsys, path.Join(s.dir, snapshotManifest), maxSnapshotManifest)
+	var m Manifest
+	err = smallfile.SnapshotManifest.LoadJSON(fsys, s.dir, &m)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err != nil {
+	if smallfile.SnapshotManifest.Fatal(err) {
 		return err
 	}
-	var m Manifest
-	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, &m) != nil {
+	if err != nil {
 		// The manifest is damaged, so the snapshot's expiry time is unknown. Keep the snapshot until somebody clears it, because its
 		// SSTables may be the last copy of their rows.
-		name := path.Join(s.dir, snapshotManifest)
+		name := smallfile.SnapshotManifest.Path(s.dir)
 		if _, told := sn.unreadable.LoadOrStore(name, true); !told {
 			sn.Root.Background.Log.Warn("The manifest of a snapshot is damaged, so the snapshot does not expire", slog.String("file", name))
 		}
@@ -233,7 +233,7 @@ type SSTable struct {
 
 // SSTables returns the SSTables that a snapshot had when it was taken. It returns an error if one of their files is gone.
 func (sn *Keeper) SSTables(s *Snapshot) ([]SSTable, error) {
-	manifest := path.Join(s.dir, snapshotManifest)
+	manifest := smallfile.SnapshotManifest.Path(s.dir)
 	if s.files == nil {
 		return nil, fmt.Errorf("%s is damaged", manifest)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/internal/keylock"
 	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -39,14 +40,11 @@ type Keeper struct {
 	unreadable sync.Map     // the damaged manifests that have already been logged
 }
 
-// The files of a snapshot besides its SSTables.
-const (
-	snapshotManifest = "manifest.json"
-	snapshotSchema   = "schema.cql"
-)
+// snapshotSchema names the file of a snapshot that has the table's definition.
+const snapshotSchema = "schema.cql"
 
-// maxSnapshotManifest limits the size of manifest.json, which is read into memory.
-const maxSnapshotManifest = 64 << 20
+// maxSnapshotSchema limits the size of schema.cql, which is read into memory.
+const maxSnapshotSchema = 64 << 20
 
 // Options say how to make a snapshot.
 type Options struct {
@@ -109,7 +107,7 @@ func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...sch
 		if st == nil {
 			continue
 		}
-		if _, err := sn.Root.FS.Stat(path.Join(st.Dir, folder.SnapshotsDir, tag, snapshotManifest)); err == nil {
+		if _, err := sn.Root.FS.Stat(path.Join(st.Dir, folder.SnapshotsDir, tag, smallfile.SnapshotManifest.Name)); err == nil {
 			return &snapshotExists{tag}
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -245,8 +243,8 @@ func (m *Manifest) Write(fsys vfs.FS, dir string, others ...func() error) error 
 	if err != nil {
 		return err
 	}
-	name := path.Join(dir, snapshotManifest)
-	if err := fsys.Together(append(others, func() error { return vfs.WriteFile(fsys, name+".tmp", vfs.Seal(append(b, '\n'))) })...); err != nil {
+	name, content := smallfile.SnapshotManifest.Path(dir), smallfile.SnapshotManifest.Encode(append(b, '\n'))
+	if err := fsys.Together(append(others, func() error { return vfs.WriteFile(fsys, name+".tmp", content) })...); err != nil {
 		return err
 	}
 	// The manifest is renamed to its final name as the last step, because a folder counts as a snapshot only once it has a manifest.

@@ -3,7 +3,6 @@ package vfs
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"hash/crc32"
 )
 
@@ -37,17 +36,4 @@ func Unseal(content []byte) ([]byte, error) {
 		return nil, ErrDamaged
 	}
 	return content[:n], nil
-}
-
-// ReadSealed reads a file, checks its seal (a trailing checksum), and returns the text before the seal. The file's size in bytes must not
-// exceed the given limit.
-func ReadSealed(fsys FS, name string, limit int64) ([]byte, error) {
-	b, err := ReadFile(fsys, name, limit)
-	if err != nil {
-		return nil, err
-	}
-	if b, err = Unseal(b); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	return b, nil
 }

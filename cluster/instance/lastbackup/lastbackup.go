@@ -3,27 +3,21 @@
 package lastbackup
 
 import (
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"log/slog"
-	"path"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-const (
-	// fileName is the name of the file in the data folder. It is always plain, because it holds only a time and the names of keys.
-	fileName = "last.backup"
-	// The file names the last maxKeys keys, and each name has at most maxKeyName bytes.
-	maxKeys, maxKeyName = 20, 64
-	maxFileBytes        = 64 << 10
-)
+// The file names the last maxKeys keys, and each name has at most maxKeyName bytes.
+const maxKeys, maxKeyName = 20, 64
 
 // Record is what a node knows of its backups. It is safe for concurrent use.
 type Record struct {
@@ -34,7 +28,7 @@ type Record struct {
 	state   atomic.Pointer[state]
 }
 
-// state is the content of the file.
+// state is the content of the file smallfile.LastBackup. The file is always plain, because it holds no rows or secrets.
 type state struct {
 	Snapshot time.Time `json:"snapshot,omitzero"`
 	Keys     []string  `json:"keys,omitempty"`
@@ -46,14 +40,10 @@ func Open(fsys vfs.FS, dir string, log *slog.Logger) *Record {
 	if r.state.Store(new(state)); dir == "" {
 		return r
 	}
-	text, err := vfs.ReadSealed(fsys, path.Join(dir, fileName), maxFileBytes)
-	if err == nil {
-		err = json.Unmarshal(text, saved)
-	}
-	if err == nil {
+	if err := smallfile.LastBackup.LoadJSON(fsys, dir, saved); err == nil {
 		r.state.Store(saved)
 	} else if !errors.Is(err, fs.ErrNotExist) {
-		log.Warn("The age of the last backup is unknown until the next one", slog.String("file", fileName), slog.Any("reason", err))
+		log.Warn("The age of the last backup is unknown until the next one", slog.String("file", smallfile.LastBackup.Name), slog.Any("reason", err))
 	}
 	return r
 }
@@ -78,11 +68,10 @@ func (r *Record) Note(n admin.BackupNote) error {
 		s.Keys = slices.Concat(s.Keys[max(len(s.Keys)+1-maxKeys, 0):], []string{n.Key})
 	}
 	r.state.Store(&s)
-	text, err := json.Marshal(s)
-	if err != nil || r.dir == "" {
-		return err
+	if r.dir == "" {
+		return nil
 	}
-	return vfs.ReplaceFile(r.fs, path.Join(r.dir, fileName), vfs.Seal(text))
+	return smallfile.LastBackup.SaveJSON(r.fs, r.dir, s)
 }
 
 // Age returns the seconds since the snapshot of the last backup of all data, or nil if there was none.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -24,12 +25,12 @@ func TestRecord(t *testing.T) {
 		if r := open(); r.Age() == nil || *r.Age() != 60 || !slices.Equal(r.Keys(), []string{"a", "b"}) {
 			t.Errorf("the record is %+v", r.state.Load())
 		}
-		text, err := vfs.ReadFile(disk, "d/"+fileName, maxFileBytes)
+		text, err := vfs.ReadFile(disk, "d/"+smallfile.LastBackup.Name, smallfile.LastBackup.Limit)
 		if err != nil {
 			t.Fatal(err)
 		}
 		text[len(`{"snapshot":"20`)] ^= 1
-		if err := vfs.WriteFile(disk, "d/"+fileName, text); err != nil || open().Age() != nil {
+		if err := vfs.WriteFile(disk, "d/"+smallfile.LastBackup.Name, text); err != nil || open().Age() != nil {
 			t.Errorf("a damaged record is believed: %v", err)
 		}
 	})

@@ -6,24 +6,17 @@ package protections
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-const (
-	// fileName is the name of the file in the data folder. It is always plain, because it holds only the names of settings.
-	fileName     = "protections"
-	maxFileBytes = 64 << 10
-	// All is the name for an empty value that stands for all settings, such as the path of the settings file.
-	All = "*"
-)
+// All is the name for an empty value that stands for all settings, such as the path of the settings file.
+const All = "*"
 
 // Given is what the settings of one start say about security. An option of a block has a dotted name. The zero value is ready to use.
 type Given struct {
@@ -81,21 +74,13 @@ func (g *Given) Remember(fsys vfs.FS, dir string) error {
 	if before, err := read(fsys, dir); err == nil && slices.Equal(before, names) {
 		return nil
 	}
-	return vfs.ReplaceFile(fsys, path.Join(dir, fileName), vfs.Seal([]byte(strings.Join(names, "\n"))))
+	return smallfile.Protections.Save(fsys, dir, []byte(strings.Join(names, "\n")))
 }
 
 func read(fsys vfs.FS, dir string) ([]string, error) {
-	name := path.Join(dir, fileName)
-	sealed, err := vfs.ReadFile(fsys, name, maxFileBytes)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	} else if err != nil {
+	text, err := smallfile.Protections.Load(fsys, dir)
+	if smallfile.Protections.Fatal(err) {
 		return nil, err
-	}
-	// Any text reads as a list of names, so only the seal shows that the file is whole.
-	text, err := vfs.Unseal(sealed)
-	if err != nil || len(text) == len(sealed) {
-		return nil, fmt.Errorf("%s: %w", name, vfs.ErrDamaged)
 	}
 	return strings.Fields(string(text)), nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -17,12 +18,12 @@ func TestDamagedRecord(t *testing.T) {
 	if err := errors.Join(disk.MkdirAll("d"), first.Remember(disk, "d")); err != nil {
 		t.Fatal(err)
 	}
-	whole, err := vfs.ReadFile(disk, "d/"+fileName, maxFileBytes)
+	whole, err := vfs.ReadFile(disk, "d/"+smallfile.Protections.Name, smallfile.Protections.Limit)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for size := range len(whole) + 1 {
-		if err := vfs.WriteFile(disk, "d/"+fileName, whole[:size]); err != nil {
+		if err := vfs.WriteFile(disk, "d/"+smallfile.Protections.Name, whole[:size]); err != nil {
 			t.Fatal(err)
 		}
 		if second.Check(disk, "d") == nil {

@@ -5,21 +5,17 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/storage/crypt"
-	"github.com/helenusdb/helenus/storage/vfs"
+	"github.com/helenusdb/helenus/storage/smallfile"
 )
 
 // A plain file is not authenticated, so anybody who gets hold of the disk could put one in the place of an encrypted file. But a node must
 // read plain files while its encryption is turned on or off. For that time, the node keeps an encrypted file, the permit. A start believes
 // plain files beside encrypted ones only if the permit is there.
-const (
-	permitName = "plain.permit"
-	permitText = "The plain files in this node's folders are its own.\n"
-)
+const permitText = "The plain files in this node's folders are its own.\n"
 
 // mixture describes the files that a node works with, without its snapshots and other copies.
 type mixture struct {
@@ -40,7 +36,7 @@ func (m *mixture) add(f crypt.Found) {
 	m.encrypted, m.encryptedState = true, m.encryptedState || f.Role == crypt.Working
 }
 
-func (s *Service) permit() string { return path.Join(s.opts.DataDirs[0], permitName) }
+func (s *Service) permit() string { return smallfile.PlainPermit.Path(s.opts.DataDirs[0]) }
 
 // hasPermit reports whether the permit exists, and whether it was written with one of the node's keys.
 func (s *Service) hasPermit() (exists, authentic bool) {
@@ -49,7 +45,7 @@ func (s *Service) hasPermit() (exists, authentic bool) {
 		return !errors.Is(err, fs.ErrNotExist), false
 	}
 	// A plain file reads as it is stored, so a forged permit has the size of its text.
-	text, err := vfs.ReadFile(s.opts.Disk, s.permit(), int64(len(permitText)))
+	text, err := smallfile.PlainPermit.Load(s.opts.Disk, s.opts.DataDirs[0])
 	return true, err == nil && string(text) == permitText && info.Size > int64(len(permitText))
 }
 
@@ -137,5 +133,5 @@ func (s *Service) writePermit(keys *crypt.Keyring) error {
 	if keys, err = keys.Encrypting(); err != nil {
 		return err
 	}
-	return vfs.ReplaceFile(crypt.New(s.opts.Disk.FS, keys), s.permit(), []byte(permitText))
+	return smallfile.PlainPermit.Save(crypt.New(s.opts.Disk.FS, keys), s.opts.DataDirs[0], []byte(permitText))
 }

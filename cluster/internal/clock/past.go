@@ -2,29 +2,24 @@ package clock
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"log/slog"
-	"path"
 	"time"
 
 	"github.com/helenusdb/helenus/internal/wake"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
-
-// Name is the name of the file that holds the clock's saved state (see Past). The file is in the node's folder.
-const Name = "node.clock"
 
 const (
 	// saveEvery is how often the clock is saved while it is in use.
 	saveEvery = int64(5 * time.Second / time.Microsecond)
 	// After a crash, the node assumes that it kept using the clock for this long after the last save.
-	margin  = 2 * saveEvery
-	maxPast = 1 << 10 // bytes
+	margin = 2 * saveEvery
 )
 
-// Past is what a clock remembers across restarts, as JSON.
+// Past is what a clock remembers across restarts, as JSON in the file smallfile.Clock.
 type Past struct {
 	// Own is the node's own estimate of the time. Count is the value of the node's counter.
 	Own   int64 `json:"own"`
@@ -53,12 +48,9 @@ func (c *Clock) SetKeepsMarks() {
 // ReadPast reads the saved state of the clock from a node's folder. It returns the zero value if the file does not exist, and the zero
 // value with an error if the file is damaged.
 func ReadPast(fsys vfs.FS, dir string) (p Past, err error) {
-	b, err := vfs.ReadSealed(fsys, path.Join(dir, Name), maxPast)
+	err = smallfile.Clock.LoadJSON(fsys, dir, &p)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Past{}, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(b, &p)
 	}
 	if err != nil {
 		return Past{}, err
@@ -126,7 +118,7 @@ func (c *Clock) Keep(ctx context.Context, fsys vfs.FS, dir string, log *slog.Log
 		case <-ctx.Done():
 			return
 		}
-		err := save(fsys, dir, c.past())
+		err := smallfile.Clock.SaveJSON(fsys, dir, c.past())
 		if err != nil && again == nil {
 			log.Warn("Cannot save the time: a start with a clock that is behind might not notice that", slog.Any("reason", err))
 		}
@@ -140,11 +132,5 @@ func (c *Clock) Keep(ctx context.Context, fsys vfs.FS, dir string, log *slog.Log
 func (c *Clock) Close(fsys vfs.FS, dir string) error {
 	p := c.past()
 	p.Stopped = true
-	return save(fsys, dir, p)
-}
-
-func save(fsys vfs.FS, dir string, p Past) error {
-	// This cannot fail, because a Past has only numbers and flags.
-	b, _ := json.Marshal(p)
-	return vfs.ReplaceFile(fsys, path.Join(dir, Name), vfs.Seal(b))
+	return smallfile.Clock.SaveJSON(fsys, dir, p)
 }

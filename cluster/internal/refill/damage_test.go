@@ -7,12 +7,13 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // TestDamagedList checks that no flipped bit, no cut and no deletion of lost-rows.json closes a gap.
 func TestDamagedList(t *testing.T) {
-	const dir, name = "d", "d/" + Name
+	dir, name := "d", "d/"+smallfile.LostRows.Name
 	disk, table := vfs.NewMem(), &schema.Table{Keyspace: "ks", ID: schema.UUID{7}}
 	open := func(disk vfs.FS) *Gaps {
 		g, err := Open(disk, dir, token.Murmur3{})

@@ -8,11 +8,9 @@ package refill
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"path"
 	"slices"
 	"sync"
@@ -23,15 +21,13 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Name is the name of a file in the node's folder. That file lists the ranges with lost rows. markName is the name of an empty file next
-// to it. If only the empty file exists, the list itself has been lost. Both files are removed once no rows are missing.
-const (
-	Name     = "lost-rows.json"
-	markName = "lost-rows.mark"
-)
+// markName is the name of an empty file next to smallfile.LostRows, the list of ranges with lost rows. If only the empty file exists, the
+// list itself has been lost. Both files are removed once no rows are missing.
+const markName = "lost-rows.mark"
 
 // Cause says why a node has lost rows of all its tables.
 type Cause string
@@ -101,18 +97,19 @@ func Open(fsys vfs.FS, dir string, by token.Partitioner) (*Gaps, error) {
 	if dir == "" {
 		return g, nil
 	}
-	b, err := vfs.ReadFile(fsys, path.Join(dir, Name), math.MaxInt32)
-	if errors.Is(err, fs.ErrNotExist) {
-		_, err = fsys.Stat(path.Join(dir, markName))
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		return g, nil
-	}
-	if err != nil {
+	r := new(record)
+	err := smallfile.LostRows.LoadJSON(fsys, dir, r)
+	if smallfile.LostRows.Fatal(err) {
 		return nil, err
 	}
-	r := new(record)
-	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, r) != nil {
+	if errors.Is(err, fs.ErrNotExist) {
+		if _, err := fsys.Stat(path.Join(dir, markName)); errors.Is(err, fs.ErrNotExist) {
+			return g, nil
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	if err != nil {
 		// The list is damaged or missing, so assume the worst loss that it could have recorded.
 		r = &record{All: OldCopy, Discards: true}
 	}
@@ -300,7 +297,7 @@ func (g *Gaps) store(r *record) error {
 	if g.dir == "" {
 		return nil
 	}
-	name, mark := path.Join(g.dir, Name), path.Join(g.dir, markName)
+	name, mark := smallfile.LostRows.Path(g.dir), path.Join(g.dir, markName)
 	if r.empty() {
 		for _, name := range []string{mark, name} {
 			if err := g.fs.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -309,11 +306,7 @@ func (g *Gaps) store(r *record) error {
 		}
 		return g.fs.SyncDir(g.dir)
 	}
-	b, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	if err := vfs.ReplaceFile(g.fs, name, vfs.Seal(b)); err != nil {
+	if err := smallfile.LostRows.SaveJSON(g.fs, g.dir, r); err != nil {
 		return err
 	}
 	// An error is ignored, because the list of ranges with lost rows is already saved. A full disk must not block the change just because

@@ -2,10 +2,12 @@ package sweep
 
 import (
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/smallfile"
 )
 
 // kind is a kind of file that a node writes.
@@ -24,13 +26,13 @@ type kind struct {
 }
 
 // kinds lists every kind of file that a node writes through its vfs.FS. The first pattern that matches counts.
-var kinds = []kind{
-	{name: "format", pattern: "helenus.format"},
+var kinds = withSmallFiles([]kind{
+	{name: "format", pattern: smallfile.Format.Name},
 	{name: "lock", pattern: "*.lock", beyond: "it is empty, and only a real file system has it"},
 	{name: "reserve", pattern: "room.reserve"},
 	{name: "metadata", pattern: "metadata.log"},
-	{name: "life", pattern: "node.life", ring: true},
-	{name: "clock", pattern: "node.clock"},
+	{name: "life", pattern: smallfile.Life.Name, ring: true},
+	{name: "clock", pattern: smallfile.Clock.Name},
 	{name: "heartbeat", pattern: "node.heartbeat", ring: true, scene: loss},
 	{name: "repairs-paused", pattern: "repairs-paused", ring: true},
 	{name: "hints", pattern: "hints/*", ring: true},
@@ -39,15 +41,15 @@ var kinds = []kind{
 	{name: "manifest", pattern: "manifest.journal"},
 	{name: "run", pattern: "run.journal"},
 	{name: "compactions", pattern: "compactions.journal"},
-	{name: "longest-ttl", pattern: "longest-ttl.json"},
-	{name: "arrivals", pattern: "arrivals.json", beyond: "only a stop after a scheduled repair writes it; TestSavedBaselines in storage damages it"},
+	{name: "longest-ttl", pattern: smallfile.LongestTTLs.Name},
+	{name: "arrivals", pattern: smallfile.Arrivals.Name, beyond: "only a stop after a scheduled repair writes it; TestSavedBaselines in storage damages it"},
 	{name: "key-cache", pattern: "keys.cache"},
 	{name: "row-cache", pattern: "rows.cache"},
 	{name: "cdc-changes", pattern: "changes-*.log"},
 	{name: "cdc-checkpoint", pattern: "checkpoint.journal"},
 	{name: "feed-queues", pattern: "queues.journal", scene: feeds},
 	{name: "feed-notices", pattern: "notices-*.journal", beyond: "it takes many thousand writes; TestLostNoticesOrderScan in storage damages it"},
-	{name: "snapshot-manifest", pattern: "snapshots/*/manifest.json"},
+	{name: "snapshot-manifest", pattern: smallfile.SnapshotManifest.Path("snapshots/*")},
 	{name: "snapshot-schema", pattern: "snapshots/*/schema.cql"},
 	{name: "snapshot-sstable", pattern: "snapshots/*/n?-*"},
 	{name: "damaged", pattern: "damaged/*", ring: true, scene: loss},
@@ -67,20 +69,35 @@ var kinds = []kind{
 	{name: "Attached", pattern: "*-Attached.db"},
 	{name: "lost-rows", pattern: "lost-rows.*", ring: true, scene: loss},
 	{name: "receipt", pattern: "streamed.tmp/*", beyond: "it is empty, and a move without it only streams a table again"},
-	{name: "origin-login", pattern: "origin.login", beyond: "it needs a second cluster; TestLogins in integration/migration damages it"},
+	{name: "origin-login", pattern: smallfile.OriginLogin.Name, beyond: "it needs a second cluster; TestLogins in integration/migration damages it"},
 	{name: "waiting", pattern: "waiting-*.journal*", scene: oldSchema, spared: "a single node can only say that its writes are lost"},
 	{name: "restored", pattern: "restored.journal", scene: archive},
-	{name: "restore-mark", pattern: "restore.pending", scene: restore},
-	{name: "directories", pattern: "data.directories", scene: folders},
+	{name: "restore-mark", pattern: smallfile.RestoreMark.Name, scene: restore},
+	{name: "directories", pattern: smallfile.Directories.Name, scene: folders},
 	{name: "rewrite", pattern: ".helenus-rewrite", scene: rekey, spared: "nothing reads it before it has been synced and renamed"},
 	{name: "reencrypt-mark", pattern: "reencrypt.pending", scene: rekey, spared: "it is empty"},
-	{name: "permit", pattern: "plain.permit", scene: rekey, spared: "only a start reads it; TestPlainFilesAreNotBelieved damages it"},
+	{name: "permit", pattern: smallfile.PlainPermit.Name, scene: rekey, spared: "only a start reads it; TestPlainFilesAreNotBelieved damages it"},
 	{name: "away-mark", pattern: "disk.away", beyond: "it is empty; TestRotationWhileDiskIsAway in integration/encryption has it"},
 	{name: "stand-in-label", pattern: "standin.*", beyond: "it is empty; TestDiskComesBack in integration/encryption has it"},
-	{name: "protections", pattern: "protections", beyond: "a start rewrites it, and needs it only if a security setting is empty"},
-	{name: "last-backup", pattern: "last.backup", beyond: "only helenus backup has it written; TestRecord in cluster/instance/lastbackup damages it"},
+	{name: "protections", pattern: smallfile.Protections.Name, beyond: "a start rewrites it, and needs it only if a security setting is empty"},
+	{name: "last-backup", pattern: smallfile.LastBackup.Name, beyond: "only helenus backup has it written; TestRecord in cluster/instance/lastbackup damages it"},
 	{name: "history", pattern: "history-*.journal", spared: "its loss is not announced; TestDamage in cluster/history damages it"},
-	{name: "home", pattern: "helenus.home", scene: folders},
+	{name: "home", pattern: smallfile.Home.Name, scene: folders},
+})
+
+// withSmallFiles adds a kind for each small file that the list does not describe. So a new small file is swept as soon as it is declared.
+func withSmallFiles(list []kind) []kind {
+	for _, f := range smallfile.All {
+		describes := func(k kind) bool {
+			base := path.Base(k.pattern)
+			matches, _ := path.Match(base, f.Name)
+			return matches && base != "*"
+		}
+		if !slices.ContainsFunc(list, describes) {
+			list = append(list, kind{name: f.Name, pattern: f.Name})
+		}
+	}
+	return list
 }
 
 // kindOf returns the kind of a file, or nil. A file that is written under a temporary name has the kind of its final one.

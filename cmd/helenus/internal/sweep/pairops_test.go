@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/crypt"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -258,7 +259,7 @@ func checkSnapshot(x, other *attempt) error {
 	for _, dir := range dirs {
 		table, _, _ := strings.Cut(dir, "-")
 		dir = path.Join(dataDir, "ks", dir, "snapshots/s")
-		text, err := vfs.ReadSealed(crypt.New(x.first.disk, keys), dir+"/manifest.json", 1<<20)
+		text, err := smallfile.SnapshotManifest.Load(crypt.New(x.first.disk, keys), dir)
 		var m snapshot.Manifest
 		if err != nil || json.Unmarshal(text, &m) != nil || table != "t" && table != "u" {
 			continue

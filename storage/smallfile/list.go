@@ -1,0 +1,95 @@
+package smallfile
+
+import "math"
+
+// The small files of a node. Released versions have written them, so no name may change, and no limit may shrink.
+var (
+	// Format has the format version of a folder, and names the node that owns an external folder.
+	Format = File{
+		Name: "helenus.format", Limit: 4 << 10, clipped: true, policy: refuse,
+		effect: "Delete the file, and the node writes it again.",
+	}
+	// Directories lists the other data directories in the first one. Older versions would read a checksum line as a directory.
+	Directories = File{
+		Name: "data.directories", Limit: 1 << 20, clipped: true, seal: unsealed, policy: refuse,
+		effect: "Delete the file, and start with all data directories mounted.",
+	}
+	// RestoreMark exists while a starting node is being restored from a snapshot. It is empty, or holds the snapshot's schema.
+	RestoreMark = File{
+		Name: "restore.pending", Limit: 1 << 30, policy: refuse,
+		effect: "To start without the schema of the restored snapshot, delete the file.",
+	}
+	// Protections names the security settings that were on at the last start. Any text reads as names, so only the checksum shows damage.
+	Protections = File{
+		Name: "protections", Limit: 64 << 10, seal: alwaysSealed, policy: refuse,
+		effect: "A start needs the file only if a security setting is empty. Give that setting a value, or remove it.",
+	}
+	// PlainPermit lets an encrypted node believe its plain files. Its encryption authenticates it.
+	PlainPermit = File{
+		Name: "plain.permit", Limit: 1 << 10, seal: unsealed, policy: refuse,
+		effect: "A start needs the file only while an encrypted node has plain files. If those are yours, put the word `plain` after the keys for one start.",
+	}
+	// LostRows lists the token ranges in which the node has lost rows.
+	LostRows = File{
+		Name: "lost-rows.json", Limit: math.MaxInt32, policy: assumeWorst,
+		effect: "The node fetches all of its rows again, as [after a start from an old copy](#a-node-was-started-from-an-old-copy-of-its-folder).",
+	}
+	// Life records when the node and its peers ran. These times reveal a start from an older copy of a data folder.
+	Life = File{
+		Name: "node.life", Limit: 4 << 20, clipped: true, policy: assumeWorst,
+		effect: "The node fetches all of its rows again, as [after a start from an old copy](#a-node-was-started-from-an-old-copy-of-its-folder).",
+	}
+	// LongestTTLs has the longest TTL of each table with expiring values.
+	LongestTTLs = File{
+		Name: "longest-ttl.json", Limit: 64 << 20, policy: assumeWorst,
+		effect: "Until a table is truncated, its expired values are purged only after a repair, like tombstones.",
+	}
+	// SnapshotManifest completes the folder of a snapshot, and says when the snapshot expires.
+	SnapshotManifest = File{
+		Name: "manifest.json", Limit: 64 << 20, policy: assumeWorst,
+		effect: "The snapshot no longer expires. When you no longer need it, run `nodetool clearsnapshot`.",
+	}
+	// Arrivals preserves the baselines of scheduled repairs across a restart.
+	Arrivals = File{
+		Name: "arrivals.json", Limit: 1 << 30, policy: forget,
+		effect: "The next scheduled repair compares all data.",
+	}
+	// Clock preserves the node's estimate of the time and its counter across a restart.
+	Clock = File{
+		Name: "node.clock", Limit: 1 << 10, policy: forget,
+		effect: "The start cannot notice a clock that has gone back, so check the clock.",
+	}
+	// Home lies in each external folder, such as that of the commit log, and has the path of the node's data folder.
+	Home = File{
+		Name: "helenus.home", Limit: 64 << 10, seal: unsealed, policy: forget,
+		effect: "The node writes the file again.",
+	}
+	// LastBackup has the time of the last complete backup, and the names of the keys of backups.
+	LastBackup = File{
+		Name: "last.backup", Limit: 64 << 10, policy: forget,
+		effect: "The age of the last backup is unknown until the next backup.",
+	}
+	// LastSettings has the settings that were last in force, so that the history can show what a restart has changed. It is JSON despite
+	// its name.
+	LastSettings = File{
+		Name: "history-settings.journal", Limit: 256 << 10, policy: forget,
+		effect: "The history does not show which settings the restart has changed.",
+	}
+	// OriginLogin has the credentials for the origin of a live migration. Snapshots and backups do not include it.
+	OriginLogin = File{
+		Name: "origin.login", Limit: 1 << 20, policy: forget,
+		effect: "The node asks the other nodes for the login of the live migration. If none has it, run `helenus migrate mirror` again.",
+	}
+	// WaitingSize has the length of a journal of writes to a table that the schema lacks. Without it, a cut journal would look complete.
+	WaitingSize = File{
+		Name: "waiting-*.journal.size", Limit: 1 << 10, policy: forget,
+		effect: "The node cannot notice that the journal of the same name is cut short.",
+	}
+)
+
+// All lists the small files, in the order of the manual.
+var All = []File{
+	Format, Directories, RestoreMark, Protections, PlainPermit,
+	LostRows, Life, LongestTTLs, SnapshotManifest,
+	Arrivals, Clock, Home, LastBackup, LastSettings, OriginLogin, WaitingSize,
+}
