@@ -33,7 +33,7 @@ func (c *Config) Logins() (password, certificate bool) {
 type Superuser struct{ Name, Password, PasswordFile string }
 
 // This function marks a setting as secret. The returned copy shows a redacted value in system_views.settings.
-func secret(s setting) setting {
+func secret(s field[string]) field[string] {
 	value := s.value
 	s.value, s.shown = nil, func(c *Config) string {
 		if value(c) == "" {
@@ -62,36 +62,6 @@ func (c *Config) ResolveLogins() error {
 	}
 	_, err := c.Set("superuser_password", "authenticator", passwords)
 	return err
-}
-
-// accessSettings returns the settings that control who may connect and what they may do.
-func accessSettings() []setting {
-	list := []setting{
-		class("authenticator", setAuthenticator, allowAll, passwords, mutualTLS, mutualOrPass),
-		class("authorizer", func(c *Config, class string, _ map[string]string) error {
-			c.Authorizer = class
-			return nil
-		}, "AllowAllAuthorizer", "CassandraAuthorizer"),
-		class("network_authorizer", func(c *Config, class string, _ map[string]string) error {
-			c.Access.CheckDatacenters = class == "CassandraNetworkAuthorizer"
-			return nil
-		}, "AllowAllNetworkAuthorizer", "CassandraNetworkAuthorizer"),
-		class("cidr_authorizer", setCIDRAuthorizer, "AllowAllCIDRAuthorizer", "CassandraCIDRAuthorizer"),
-		class("role_manager", nil, "CassandraRoleManager"),
-		class("internode_authenticator", nil, "AllowAllInternodeAuthenticator"),
-		consistency("auth_read_consistency_level", func(c *Config) *cql.Consistency { return &c.Access.ReadLevel }),
-		consistency("auth_write_consistency_level", func(c *Config) *cql.Consistency { return &c.Access.WriteLevel }),
-		atLeast(0, "system_auth_replicas", func(c *Config) *int { return &c.AuthReplicas }),
-		text("superuser_name", func(c *Config) *string { return &c.Superuser.Name }),
-		secret(text("superuser_password", func(c *Config) *string { return &c.Superuser.Password })),
-		text("superuser_password_file", func(c *Config) *string { return &c.Superuser.PasswordFile }),
-		truth("admin_allow_local_users", func(c *Config) *bool { return &c.AdminForAllUsers }),
-		truth("console_enabled", func(c *Config) *bool { return &c.Console }),
-		truth("history_enabled", func(c *Config) *bool { return &c.History }),
-		encryption("admin_encryption_options", func(c *Config) *Encryption { return &c.AdminEncryption }),
-		atLeast(0, "native_transport_max_auth_threads", func(c *Config) *int { return &c.Clients.ParallelLogins }),
-	}
-	return list
 }
 
 // This function returns a setting whose value is one of the Java classes in "supported". The first class in that list is the default. An

@@ -13,7 +13,7 @@ import (
 // AtRestName is the name of the setting that encrypts a node's files.
 const AtRestName = "encryption_at_rest"
 
-var atRestSettings = []setting{block(AtRestName, func(c *Config, v *yaml.Node) error {
+func setAtRest(c *Config, v *yaml.Node) error {
 	if v.Tag == "!!null" { // an empty variable leaves the keys of the file in force
 		return nil
 	}
@@ -28,7 +28,7 @@ var atRestSettings = []setting{block(AtRestName, func(c *Config, v *yaml.Node) e
 		return errors.New("expected a list of keys; with none, the files would be plain")
 	}
 	return err
-})}
+}
 
 // setKeys parses the list encryption_at_rest.keys. system_views.settings shows only the kinds of the keys, because the arguments of a
 // command may be secret.

@@ -14,7 +14,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cluster/instance/protections"
 	"github.com/helenusdb/helenus/cluster/instance/sinks"
@@ -23,8 +22,6 @@ import (
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
-	"github.com/helenusdb/helenus/storage"
-	"github.com/helenusdb/helenus/storage/commitlog"
 )
 
 // Config holds all settings of a node, including defaults.
@@ -143,28 +140,16 @@ type Config struct {
 // Default returns the settings of a node without configuration. They are the values in Cassandra's default cassandra.yaml, with loopback
 // addresses. Some packages can be used without a Config and so declare their own defaults. Default takes those values from there.
 func Default() *Config {
-	return &Config{
-		Tables:      schema.Defaults{Dialect: cql.Dialect5},
-		ClusterName: "Test Cluster", NumTokens: 16, TokensForRF: cluster.DefaultTokensForRF, Partitioner: "org.apache.cassandra.dht.Murmur3Partitioner",
-		ListenAddress: "127.0.0.1", RPCAddress: "127.0.0.1", NativePort: 9042, StoragePort: 7000, AutoBootstrap: true, PhiConvictThreshold: 8,
-		Internode: Internode{
-			Compression: "dc", BatchlogStrategy: "dynamic_remote", AutoRepair: true,
-			RefuseWhenSick:     true,
-			FullRepairInterval: cluster.DefaultFullRepair,
-		},
-		Streaming: defaultStreaming,
-		DataDir:   "helenus-data", Snitch: "SimpleSnitch", DC: "datacenter1", Rack: "rack1", CDC: CDC{BlockWrites: true},
-		DiskPolicy: "ignore", CommitPolicy: "stop",
-		Authenticator: "AllowAllAuthenticator", Authorizer: "AllowAllAuthorizer", Access: auth.DefaultSettings(), Superuser: Superuser{Name: "cassandra"},
-		CommitlogSync: "periodic", CommitlogSyncPeriod: commitlog.DefaultPeriod, CommitlogGroupWindow: 10 * time.Millisecond,
-		CommitlogSegmentBytes: commitlog.DefaultSegmentSize, MemtableFlushWriters: storage.DefaultFlushWriters, CompactionBacklog: 40, AutoCompaction: true,
-		BatchWarnBytes: 5 << 10, BatchFailBytes: 50 << 10, UnloggedBatchPartitions: 10, TombstonesWarn: 1000, TombstonesFail: 100000,
-		MaxFrameBytes: 16 << 20, MaxConnections: -1, MaxConnectionsPerIP: -1, Tuning: tuning.Values{},
-		StorageCompatibilityMode: "CASSANDRA_4", ExpirationOverflow: "REJECT", UseStatementsEnabled: true, PreparedStatementsBytes: 10 << 20,
-		AutoSnapshot: true, KeyCacheSavePeriod: 4 * time.Hour,
-		Given: map[string]string{}, from: map[string]string{}, Guardrails: guardrail.Default(), Clients: defaultClients, Logs: defaultLogs,
-		Functions: defaultFunctions, Console: true, History: true,
+	c := &Config{
+		DC: "datacenter1", Rack: "rack1", Access: auth.DefaultSettings(), Guardrails: guardrail.Default(),
+		Tuning: tuning.Values{}, Given: map[string]string{}, from: map[string]string{},
 	}
+	for i := range settings {
+		if preset := settings[i].preset; preset != nil {
+			preset(c)
+		}
+	}
+	return c
 }
 
 // knownDefaults maps every setting of Cassandra 5.0 to its default ("null" for none, "?" for a nested map).
@@ -305,32 +290,28 @@ func nearest(name string) string {
 	return cql.Nearest(name, names)
 }
 
-// Check returns an error if settings contradict each other, and says where they were set.
+// Check returns an error if a setting is out of range or settings contradict each other, and says where they were set.
 func (c *Config) Check() error {
-	refuse := func(name, format string, args ...any) error {
-		if from := c.from[name]; from != "" {
-			format = "%s: " + format
-			args = append([]any{from}, args...)
+	for i := range settings {
+		if check := settings[i].check; check != nil {
+			if err := check(c); err != nil {
+				return err
+			}
 		}
-		return fmt.Errorf(format, args...)
 	}
 	switch {
-	case c.NumTokens < 1 || c.NumTokens > 1536:
-		return refuse("num_tokens", "num_tokens must be between 1 and 1536, not %d", c.NumTokens)
-	case c.Clients.TraceTTL < time.Second || c.Clients.TraceTTL > 365*24*time.Hour:
-		return refuse("trace_type_query_ttl", "trace_type_query_ttl must be between 1s and 365d")
-	case c.TokensForRF < 1:
-		return refuse("allocate_tokens_for_local_replication_factor", "allocate_tokens_for_local_replication_factor must be at least 1, not %d", c.TokensForRF)
 	case len(c.InitialToken) > 0 && c.Given["num_tokens"] != "" && len(c.InitialToken) != c.NumTokens:
-		return refuse("initial_token", "initial_token has %d tokens, num_tokens is %d", len(c.InitialToken), c.NumTokens)
-	case c.CommitlogSegmentBytes < 1<<20 || c.CommitlogSegmentBytes >= 2<<30:
-		return refuse("commitlog_segment_size", "commitlog_segment_size must be between 1MiB and 2048MiB")
+		return c.refuse("initial_token", "initial_token has %d tokens, num_tokens is %d", len(c.InitialToken), c.NumTokens)
 	case c.MaxMutationBytes*2 > c.CommitlogSegmentBytes:
-		return refuse("commitlog_segment_size", "commitlog_segment_size must be at least twice the size of max_mutation_size")
-	case c.MemtableFlushWriters < 1:
-		return refuse("memtable_flush_writers", "memtable_flush_writers must be at least 1, but was %d", c.MemtableFlushWriters)
-	case c.MemtableCleanupThreshold != 0 && (c.MemtableCleanupThreshold < 0.01 || c.MemtableCleanupThreshold > 0.99):
-		return refuse("memtable_cleanup_threshold", "memtable_cleanup_threshold must be >= 0.01 and <= 0.99, but was %v", c.MemtableCleanupThreshold)
+		return c.refuse("commitlog_segment_size", "commitlog_segment_size must be at least twice the size of max_mutation_size")
 	}
 	return cmp.Or(c.checkEncryption(), c.Guardrails.Check(int(c.Tuning.Of(tuning.DefaultKeyspaceRF))))
+}
+
+// refuse returns an error about a setting, which begins with the place where the setting was set.
+func (c *Config) refuse(name, format string, args ...any) error {
+	if from := c.from[name]; from != "" {
+		format, args = "%s: "+format, append([]any{from}, args...)
+	}
+	return fmt.Errorf(format, args...)
 }

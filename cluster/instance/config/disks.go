@@ -9,14 +9,6 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-var diskSettings = []setting{
-	{name: "data_file_directories", set: setDataDirs, shown: func(c *Config) string {
-		return strings.Join(append([]string{c.DataDir}, c.MoreDataDirs...), ", ")
-	}},
-	choice("disk_failure_policy", func(c *Config) *string { return &c.DiskPolicy }, "", "ignore", "best_effort", "stop", "stop_paranoid", "die"),
-	choice("commit_failure_policy", func(c *Config) *string { return &c.CommitPolicy }, "", "ignore", "stop_commit", "stop", "die"),
-}
-
 // setDataDirs sets data_file_directories from a single folder or a list of folders. If there are several folders, they are converted to
 // absolute paths and must not overlap.
 func setDataDirs(c *Config, v *yaml.Node, _ bool) error {

@@ -14,8 +14,8 @@ import (
 // FeedSinksName is the name of the setting that lists where change feeds may send their messages.
 const FeedSinksName = "feed_sinks"
 
-// system_views.settings shows only the names of the sinks, because the address of a webhook may be secret.
-var feedSettings = []setting{block(FeedSinksName, func(c *Config, v *yaml.Node) error {
+// setFeedSinks parses feed_sinks. system_views.settings shows only their names, because the address of a webhook may be secret.
+func setFeedSinks(c *Config, v *yaml.Node) error {
 	c.FeedSinks = map[string]*sinks.Settings{}
 	err := eachOption(v, func(name string, options *yaml.Node) (err error) {
 		c.FeedSinks[name], err = parseSink(options)
@@ -23,7 +23,7 @@ var feedSettings = []setting{block(FeedSinksName, func(c *Config, v *yaml.Node) 
 	})
 	c.Given[FeedSinksName+".names"] = "[" + strings.Join(slices.Sorted(maps.Keys(c.FeedSinks)), ", ") + "]"
 	return err
-})}
+}
 
 func parseSink(block *yaml.Node) (*sinks.Settings, error) {
 	s := new(sinks.Settings)

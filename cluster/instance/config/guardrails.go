@@ -15,8 +15,11 @@ import (
 // guardrailSettings returns the settings of the guardrails.
 func guardrailSettings() (list []setting) {
 	for _, g := range guardrail.Settings {
-		old := oldGuardrails[g.Name]
-		list = append(list, setting{name: g.Name, old: old.name, nullable: g.Category() != "flags",
+		old, help := oldGuardrails[g.Name], ""
+		if !g.IsThreshold() {
+			help = g.Help()
+		}
+		list = append(list, setting{name: g.Name, old: old.name, help: help, nullable: g.Category() != "flags",
 			set: func(c *Config, v *yaml.Node, isOld bool) error {
 				text, err := guardrailText(g, v)
 				if err != nil {
@@ -76,19 +79,6 @@ func (c *Config) idleGuardrails() (warnings []string) {
 		}
 	}
 	return warnings
-}
-
-// describeGuardrails returns the section about guardrails for the page of settings, in the format of described.txt. It leaves out the
-// thresholds, which writeThresholds adds.
-func describeGuardrails() string {
-	var b strings.Builder
-	b.WriteString("\n# Guardrails\n")
-	for _, g := range guardrail.Settings {
-		if !g.IsThreshold() {
-			fmt.Fprintf(&b, "%s: %s\n", g.Name, g.Help())
-		}
-	}
-	return b.String()
 }
 
 // writeThresholds adds a table to the page of settings, with one row for each guardrail's pair of warn and fail thresholds.

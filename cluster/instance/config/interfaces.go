@@ -16,17 +16,15 @@ type netInterface struct {
 	PreferIPv6 bool
 }
 
-// addressSettings returns the settings that give an address, either directly or through a network interface. The parameter "kind" is the
-// prefix of their names, "listen" or "rpc". If both an address and an interface are set, the one that was set last wins.
-func addressSettings(kind string, address func(*Config) *string, from func(*Config) *netInterface) []setting {
-	return []setting{
-		{name: kind + "_address", set: func(c *Config, v *yaml.Node, old bool) error {
-			from(c).Name = ""
-			return text("", address).set(c, v, old)
-		}, value: func(c *Config) string { return *address(c) }},
-		text(kind+"_interface", func(c *Config) *string { return &from(c).Name }),
-		truth(kind+"_interface_prefer_ipv6", func(c *Config) *bool { return &from(c).PreferIPv6 }),
+// address returns a setting for an address that a network interface can also give. If both are set, the one that was set last wins.
+func address(name string, at func(*Config) *string, from func(*Config) *netInterface) field[string] {
+	s := text(name, at)
+	set := s.set
+	s.set = func(c *Config, v *yaml.Node, old bool) error {
+		from(c).Name = ""
+		return set(c, v, old)
 	}
+	return s
 }
 
 // resolveInterfaces sets the addresses for which an interface is given. Source: DatabaseDescriptor.applyAddressConfig.

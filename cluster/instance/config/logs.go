@@ -17,16 +17,8 @@ type Logs struct {
 	SlowQuery time.Duration
 }
 
-var defaultLogs = Logs{audit.Defaults(audit.LogOptions), audit.Defaults(audit.QueryLogOptions), 500 * time.Millisecond}
-
-var logSettings = []setting{
-	logOptions("audit_logging_options", func(c *Config) *audit.Options { return &c.Logs.Audit }),
-	logOptions("full_query_logging_options", func(c *Config) *audit.Options { return &c.Logs.Queries }),
-	duration("slow_query_log_timeout", "slow_query_log_timeout_in_ms", func(c *Config) *time.Duration { return &c.Logs.SlowQuery }),
-}
-
-func logOptions(name string, at func(*Config) *audit.Options) setting {
-	return block(name, func(c *Config, v *yaml.Node) error {
+func logOptions(name string, at func(*Config) *audit.Options) field[audit.Options] {
+	return fieldOf(at, block(name, func(c *Config, v *yaml.Node) error {
 		return eachOption(v, func(option string, v *yaml.Node) error {
 			text, err := scalar(v)
 			switch {
@@ -49,5 +41,5 @@ func logOptions(name string, at func(*Config) *audit.Options) setting {
 			}
 			return err
 		})
-	})
+	}))
 }

@@ -1,40 +1,27 @@
 package config
 
 import (
-	_ "embed"
 	"fmt"
 	"io"
 	"strings"
 )
 
-// describedText holds a description of each supported setting, grouped in sections.
-//
-//go:embed described.txt
-var describedText string
-
 // WritePage writes a Markdown page that lists all supported settings, each with its name, its default and what it does.
 func WritePage(w io.Writer) error {
 	def := Default()
 	var page strings.Builder
-	for line := range strings.Lines(describedText + describeGuardrails()) {
-		line = strings.TrimSuffix(line, "\n")
-		if title, ok := strings.CutPrefix(line, "# "); ok {
-			fmt.Fprintf(&page, "\n## %s\n\n| Setting | Default | What it does |\n|---|---|---|\n", title)
-			continue
+	for _, section := range sections {
+		fmt.Fprintf(&page, "\n## %s\n\n| Setting | Default | What it does |\n|---|---|---|\n", section.title)
+		for _, s := range section.settings {
+			if s.help == "" { // the thresholds of guardrails have a table of their own
+				continue
+			}
+			value := s.current(def)
+			if value != "" {
+				value = "`" + value + "`"
+			}
+			fmt.Fprintf(&page, "| `%s` | %s | %s |\n", s.name, value, s.help+formerly(&s))
 		}
-		name, text, ok := strings.Cut(line, ": ")
-		if !ok {
-			continue
-		}
-		s, _ := find(name)
-		if s == nil {
-			return fmt.Errorf("a description of %q, which is not a setting", name)
-		}
-		value := s.current(def)
-		if value != "" {
-			value = "`" + value + "`"
-		}
-		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", name, value, text+s.help+formerly(s))
 	}
 	writeThresholds(&page, def)
 	writeIgnored(&page)
