@@ -32,9 +32,6 @@ type brake struct {
 }
 
 const (
-	// defaultBacklogLimit is the default of compaction_backlog_limit. It is higher than 32, the number of SSTables that one compaction
-	// task merges.
-	defaultBacklogLimit = 40
 	// These constants set the write rate of a table whose compaction backlog has reached compaction_backlog_limit. At the limit, the rate
 	// is firstShare times compaction_throughput. The rate halves each time the backlog grows by another 1/halvingPart of the limit. It
 	// never falls below leastShare times compaction_throughput. At some rate between these bounds, compaction keeps up with the writes.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage/arrivals"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -13,15 +14,12 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// defaultThroughput is the default of compaction_throughput.
-const defaultThroughput = 64 << 20
-
 // newCompactions returns a compaction manager without tables.
 func (e *Engine) newCompactions() *compaction.Manager {
 	o := e.opts.Compaction
 	switch {
 	case o.Throughput == 0:
-		o.Throughput = defaultThroughput
+		o.Throughput = tuning.CompactionThroughput.Default
 	case o.Throughput < 0:
 		o.Throughput = 0
 	}
@@ -34,14 +32,14 @@ func (e *Engine) newCompactions() *compaction.Manager {
 	e.history = manifest.NewHistory(e.opts.FS, e.dir, e.opts.latest, e.bg.Report)
 	var behind func(schema.UUID, int)
 	if p := &e.throttle.backlogs; o.BacklogLimit >= 0 {
-		p.bg, p.limit = e.bg, cmp.Or(o.BacklogLimit, defaultBacklogLimit)
+		p.bg, p.limit = e.bg, cmp.Or(o.BacklogLimit, tuning.DefaultBacklogLimit)
 		behind = func(table schema.UUID, backlog int) {
 			// Use the table's id as its name, in case the table has been dropped.
 			name := table.String()
 			if st := e.tables.GetOrIndex(table); st != nil {
 				name = st.Schema().Keyspace + "." + st.Schema().Name
 			}
-			p.set(table, name, backlog, cmp.Or(e.compactions.Throughput(), defaultThroughput))
+			p.set(table, name, backlog, cmp.Or(e.compactions.Throughput(), tuning.CompactionThroughput.Default))
 		}
 	}
 	return compaction.NewManager(compaction.Options{

@@ -3,6 +3,8 @@ package messaging
 import (
 	"cmp"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/tuning"
 )
 
 // Limits bounds the send and receive queues and sets connection timeouts. A zero field means Cassandra's default, given
@@ -85,8 +87,8 @@ func (l Limits) withDefaults() Limits {
 		*d.to = cmp.Or(*d.to, d.value)
 	}
 	l.MaxMessage = cmp.Or(l.MaxMessage, DefaultMaxMessage)
-	l.ConnectTimeout = cmp.Or(l.ConnectTimeout, 2*time.Second)
-	l.UserTimeout = cmp.Or(l.UserTimeout, 30*time.Second)
+	l.ConnectTimeout = cmp.Or(l.ConnectTimeout, time.Duration(tuning.ConnectTimeout.Default))
+	l.UserTimeout = cmp.Or(l.UserTimeout, time.Duration(tuning.UserTimeout.Default))
 	return l
 }
 

@@ -26,6 +26,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/storage"
 )
@@ -119,7 +120,7 @@ type Service struct {
 
 // New returns a Service without sessions.
 func New(o Options) *Service {
-	o.Connections, o.KeepAlive = max(o.Connections, 1), cmp.Or(o.KeepAlive, 15*time.Second)
+	o.Connections, o.KeepAlive = max(o.Connections, 1), cmp.Or(o.KeepAlive, tuning.DefaultStreamKeepAlive)
 	s := &Service{opts: o, turns: make(chan struct{}, maxReceiving), slots: make(chan struct{}, maxSending), sending: map[schema.UUID]*sending{}}
 	for i, rate := range o.Throughput {
 		s.limits[i] = throttle.New(rate)

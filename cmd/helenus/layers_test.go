@@ -72,7 +72,7 @@ var allowedImports = map[string]string{
 		"storage/archive cluster/instance/lastbackup cluster/instance/outside cluster/instance/rehearsal cluster/history cluster/instance/insight",
 	"cluster/instance/console": "cluster/admin cluster/metrics cql cql/client cql/client/remote cql/client/script cql/types cql/wire parser/complete " +
 		"planner/session cluster/instance/insight cql/statements",
-	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema internal/textfile storage storage/commitlog " +
+	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema cql/wire internal/textfile storage storage/commitlog " +
 		"cluster/instance/keysource cluster/instance/sinks cluster/instance/outside cluster/instance/protections",
 	"cluster/instance/sinks": "cluster/feed cluster/feed/envelope cluster/instance/secret cql/certs",
 	"cluster/migration": "storage/snapshot cluster cluster/admin cluster/foreign cluster/internal/origin cluster/metadata cluster/ring cql cql/schema cql/token " +
@@ -219,7 +219,7 @@ var allowedImports = map[string]string{
 	"cql/internal/lexicon": "",
 	"cql/types":            "cql",
 	"cql/token":            "",
-	"cql/tuning":           "",
+	"cql/tuning":           "cql",
 	"cql":                  "",
 
 	"internal/backoff":               "",

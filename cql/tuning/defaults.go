@@ -5,6 +5,17 @@ import (
 	"maps"
 	"strings"
 	"sync"
+	"time"
+)
+
+// These are defaults of settings that are read at the start, and that a package also needs when it is used without a configuration.
+const (
+	// DefaultBacklogLimit is the default of compaction_backlog_limit. It is higher than 32, the number of SSTables that one compaction
+	// task merges.
+	DefaultBacklogLimit    = 40
+	DefaultPhiThreshold    = 8                // phi_convict_threshold
+	DefaultStreamKeepAlive = 15 * time.Second // streaming_keep_alive_period
+	DefaultTraceTTL        = 24 * time.Hour   // trace_type_query_ttl
 )
 
 // defaultsText lists the default settings, with one name and value on each line. The word null stands for a null value, and a pair of

@@ -77,6 +77,8 @@ type Setting struct {
 	ZeroIsDefault bool
 	// Normalized says that system_views.settings always shows the result of Text, and never the operator's spelling.
 	Normalized bool
+	// KeepsSpelling says that system_views.settings shows the operator's spelling again when nodetool restores the configured value.
+	KeepsSpelling bool
 	// Fixed says that the setting is read only at the start.
 	Fixed bool
 	// Help describes the setting in the manual.

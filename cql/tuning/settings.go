@@ -90,7 +90,7 @@ var (
 	})
 	HintWindow = declare(Setting{
 		Name: "max_hint_window", Old: "max_hint_window_in_ms", Kind: Duration,
-		Default: int64(3 * time.Hour), ZeroIsDefault: true, Most: 1 << 32,
+		Default: int64(3 * time.Hour), ZeroIsDefault: true, KeepsSpelling: true, Most: 1 << 32,
 		Help: "No further hints are stored for a node that has been down for longer than this.",
 	})
 	HintThrottle = declare(Setting{
@@ -149,7 +149,7 @@ func TimeoutFields(t *cql.Timeouts) map[*Setting]*time.Duration {
 
 func timeout(name string, byDefault time.Duration, help string) *Setting {
 	return declare(Setting{
-		Name: name, Old: name + "_in_ms", Kind: Duration, Default: int64(byDefault), ZeroIsDefault: true,
+		Name: name, Old: name + "_in_ms", Kind: Duration, Default: int64(byDefault), ZeroIsDefault: true, KeepsSpelling: true,
 		Least: 1, Most: (24 * time.Hour).Milliseconds(), Help: help,
 	})
 }

@@ -112,8 +112,7 @@ func (s *Store) Shown() map[string]string {
 	all := map[string]string{}
 	for _, of := range All {
 		_, _, changed := s.look(of)
-		// A duration that is set back to the configured value gets its configured unit back too.
-		respelled := of.Normalized || changed && of.Kind != Duration
+		respelled := of.Normalized || changed && !of.KeepsSpelling
 		if value, err := s.Value(of); err == nil && (respelled || value != s.configured.Of(of)) {
 			all[of.Name] = of.Text(value)
 		}

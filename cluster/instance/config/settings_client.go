@@ -2,6 +2,8 @@ package config
 
 import (
 	"time"
+
+	"github.com/helenusdb/helenus/cql/tuning"
 )
 
 var clientSettings = section{"Limits on clients", []setting{
@@ -31,7 +33,8 @@ var clientSettings = section{"Limits on clients", []setting{
 		says("A read fails if the values in one page of its result add up to more than this size. The check needs " +
 			"`read_thresholds_enabled`."),
 	seconds("trace_type_query_ttl", func(c *Config) *time.Duration { return &c.Clients.TraceTTL }).
-		formerly("tracetype_query_ttl").byDefault(24*time.Hour).
+		formerly("tracetype_query_ttl").
+		byDefault(tuning.DefaultTraceTTL).
 		mustBe("between 1s and 365d", func(d time.Duration) bool { return d >= time.Second && d <= 365*24*time.Hour }).
 		says("How long traces are kept."),
 }}

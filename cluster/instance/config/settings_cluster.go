@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cql/tuning"
 )
 
 var clusterSettings = section{"Cluster and addresses", []setting{
@@ -95,7 +96,8 @@ var clusterSettings = section{"Cluster and addresses", []setting{
 		setting{name: "phi_convict_threshold", set: func(c *Config, v *yaml.Node, _ bool) (err error) {
 			c.PhiConvictThreshold, err = parseNumber(v)
 			return err
-		}, value: func(c *Config) string { return strconv.FormatFloat(c.PhiConvictThreshold, 'g', -1, 64) }}).byDefault(8).
+		}, value: func(c *Config) string { return strconv.FormatFloat(c.PhiConvictThreshold, 'g', -1, 64) }}).
+		byDefault(tuning.DefaultPhiThreshold).
 		says("The sensitivity of the failure detector. With a higher value, another node may be silent for longer before it is marked " +
 			"as down."),
 }}

@@ -51,7 +51,8 @@ var memorySettings = section{"Memory and compaction", []setting{
 		byDefault(10 << 20).
 		says("How much memory prepared statements may take."),
 	tuned(tuning.CompactionThroughput),
-	number("compaction_backlog_limit", func(c *Config) *int { return &c.CompactionBacklog }).byDefault(40).
+	number("compaction_backlog_limit", func(c *Config) *int { return &c.CompactionBacklog }).
+		byDefault(tuning.DefaultBacklogLimit).
 		says("If more overlapping SSTables of a table than this wait for compaction, the node slows down the writes to that table. 0 " +
 			"turns the slowdown off."),
 	tuned(tuning.Compactors),

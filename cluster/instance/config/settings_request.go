@@ -5,6 +5,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/cql/wire"
 )
 
 var requestSettings = section{"Requests", []setting{
@@ -29,7 +30,7 @@ var requestSettings = section{"Requests", []setting{
 		says("A read that scans more tombstones than this fails. `-1` turns this check off."),
 	size("native_transport_max_frame_size", "native_transport_max_frame_size_in_mb", "MiB",
 		func(c *Config) *int64 { return &c.MaxFrameBytes }).
-		byDefault(16 << 20).
+		byDefault(wire.DefaultMaxFrame).
 		says("The maximum size of a client's request."),
 	size("native_transport_max_request_data_in_flight", "native_transport_max_concurrent_requests_in_bytes", "B",
 		func(c *Config) *int64 { return &c.RequestBytes }).

@@ -26,7 +26,8 @@ var streamingSettings = section{"Moving data", []setting{
 		}, shown: func(c *Config) string { return strconv.Itoa(c.Streaming.Connections) }}).byDefault(1).
 		says("How many files this node receives from one other node at a time."),
 	seconds("streaming_keep_alive_period", func(c *Config) *time.Duration { return &c.Streaming.KeepAlive }).
-		formerly("streaming_keep_alive_period_in_secs").byDefault(15 * time.Second).
+		formerly("streaming_keep_alive_period_in_secs").
+		byDefault(tuning.DefaultStreamKeepAlive).
 		says("If a stream sends nothing for four times this period, the stream fails and is retried."),
 	truth("join_ring", func(c *Config) *bool { return &c.Streaming.JoinRing }).byDefault(true).
 		says("If false, a new node serves clients as a coordinator, but owns no data until you run `nodetool join`."),

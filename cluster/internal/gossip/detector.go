@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql/tuning"
 )
 
 // DetectorOptions configure a Detector.
@@ -49,7 +50,7 @@ type Detector struct {
 
 // NewDetector returns a Detector that already answers the echo requests of other nodes. It probes no peers until Start is called.
 func NewDetector(host Host, o DetectorOptions) *Detector {
-	o.PhiConvictThreshold = cmp.Or(o.PhiConvictThreshold, 8)
+	o.PhiConvictThreshold = cmp.Or(o.PhiConvictThreshold, tuning.DefaultPhiThreshold)
 	if o.Traffic == nil {
 		o.Traffic = func(netip.AddrPort) (time.Time, bool) { return time.Time{}, false }
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -191,7 +192,7 @@ type traceWriter struct {
 }
 
 func (t *Trace) writer(table *schema.Table) *traceWriter {
-	ttl := int32(cmp.Or(t.tracer.TTL, 24*time.Hour).Seconds())
+	ttl := int32(cmp.Or(t.tracer.TTL, tuning.DefaultTraceTTL).Seconds())
 	w := &traceWriter{table: table, ttl: ttl, ts: t.tracer.Micros(), expiry: time.Now().Unix() + int64(ttl)}
 	w.b.Reset(table, t.id[:], t.tracer.Partitioner.Token(t.id[:]))
 	return w
