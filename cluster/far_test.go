@@ -4,11 +4,9 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -30,8 +28,7 @@ var farRows = flag.Int("far-rows", 20_000, "the rows of TestFarRepair, TestFarJo
 // farCluster is a cluster of the data centers dc0 and dc1 with a farLink between them, and the keyspace k.
 type farCluster struct {
 	farLink
-	t      testing.TB
-	nodes  []*Node
+	*growing
 	tables []*schema.Table
 	// started counts all nodes that were ever added.
 	started byte
@@ -51,18 +48,14 @@ func openFar(t testing.TB, sides []byte, copies, tables int) *farCluster {
 
 // newFar returns a cluster without nodes.
 func newFar(t testing.TB) *farCluster {
-	c := &farCluster{t: t}
-	t.Cleanup(func() {
-		var closing sync.WaitGroup
-		for _, n := range c.nodes {
-			closing.Go(func() {
-				if err := n.Close(); err != nil {
-					t.Error(err)
-				}
-			})
+	c := &farCluster{}
+	c.growing = newGrowing(t, func(o *Options) {
+		o.DC, o.Peers.NoSchedule = fmt.Sprint("dc", sideOf(o.Internode)), true
+		if c.tune != nil {
+			c.tune(o)
 		}
-		closing.Wait()
 	})
+	c.network = &c.farLink
 	return c
 }
 
@@ -80,34 +73,12 @@ func (c *farCluster) define(replication map[string]string, tables int) {
 	time.Sleep(2 * time.Second)
 }
 
-func (c *farCluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-}
-
 // add starts a node, and returns when it is in the ring.
 func (c *farCluster) add(side byte) *Node {
 	c.started++
 	addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, side, c.started}), 7000)
-	l, err := c.network.Listen(addr.String())
+	n, err := c.start(c.t.Context(), addr, vfs.NewMem())
 	c.must(err)
-	seed := addr
-	if len(c.nodes) > 0 {
-		seed = c.nodes[0].self.Internode
-	}
-	o := Options{
-		FS: vfs.NewMem(), Dir: "data", ClusterName: "c", DC: fmt.Sprint("dc", side), Rack: "r", NumTokens: 16, Partitioner: token.Murmur3{},
-		Internode: addr, Native: netip.AddrPortFrom(addr.Addr(), 9042), Log: slog.New(slog.DiscardHandler),
-		Peers: &PeerOptions{Listener: l, Dial: c.dialer(addr), Seeds: []netip.AddrPort{seed}, NoSchedule: true},
-	}
-	if c.tune != nil {
-		c.tune(&o)
-	}
-	n, err := Open(c.t.Context(), o)
-	c.must(err)
-	c.nodes = append(c.nodes, n)
 	return n
 }
 

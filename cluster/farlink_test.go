@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/dialer"
 	"github.com/helenusdb/helenus/internal/memnet"
 )
 
@@ -18,8 +19,8 @@ const linkTrip = 200 * time.Millisecond
 // farLink is the network of two data centers in a synctest bubble. The third byte of an address names the data center.
 // Work takes no time in a bubble, so the time of an operation counts its round trips.
 type farLink struct {
-	// network has no delay of its own, so that only the link takes time.
-	network memnet.Network
+	// wires has no delay of its own, so that only the link takes time.
+	wires memnet.Network
 	// apart puts the link between any two nodes.
 	apart atomic.Bool
 
@@ -33,14 +34,16 @@ type farLink struct {
 
 func sideOf(a netip.AddrPort) int { return int(a.Addr().As4()[2]) }
 
+func (f *farLink) listen(at netip.AddrPort) (net.Listener, error) { return f.wires.Listen(at.String()) }
+
 // dialer returns the Dial of a node. A connection over the link takes a round trip, as with TCP.
-func (f *farLink) dialer(from netip.AddrPort) func(context.Context, string, string) (net.Conn, error) {
+func (f *farLink) dialer(from netip.AddrPort) dialer.Func {
 	return func(_ context.Context, _, address string) (net.Conn, error) {
 		to := netip.MustParseAddrPort(address)
 		if sideOf(from) != sideOf(to) || from != to && f.apart.Load() {
 			time.Sleep(linkTrip)
 		}
-		b, err := f.network.Dial(context.Background(), "tcp", address)
+		b, err := f.wires.Dial(context.Background(), "tcp", address)
 		if err != nil {
 			return nil, err
 		}

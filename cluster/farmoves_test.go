@@ -59,8 +59,7 @@ func (c *farCluster) costs(what string, mostTrips, mostRequests int, move func()
 // stop closes the last node, and returns it when the others have noticed.
 func (c *farCluster) stop() *Node {
 	n := c.nodes[len(c.nodes)-1]
-	c.nodes = c.nodes[:len(c.nodes)-1]
-	c.must(n.Close())
+	c.shutDown(n)
 	time.Sleep(time.Second)
 	return n
 }

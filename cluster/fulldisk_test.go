@@ -56,12 +56,9 @@ func newAlone(t *testing.T, adjust func(*Options)) *diverging {
 // restartFull stops a node in order, fills its disk, and starts it again. Its commit log then has no segment.
 func (d *diverging) restartFull(n *Node) *Node {
 	d.t.Helper()
-	m := d.machines[n.self.Internode]
-	m.closed = true
-	d.remove(n)
-	d.must(n.Close())
-	fillUp(m.fs)
-	return d.resume(n, m.fs)
+	disk := d.shutDown(n)
+	fillUp(disk)
+	return d.resume(n, disk)
 }
 
 // diskFault fails some operations on the files of one node.

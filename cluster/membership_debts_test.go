@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/smallfile"
+	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -327,4 +328,53 @@ func TestCleanupBesideDownOwner(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestSnapshotOfFailingCleanup repeats a cleanup that fails after its snapshot. An operator then clears that snapshot to get room.
+func TestSnapshotOfFailingCleanup(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		fault := &diskFault{hits: func(op vfs.Op, name string) bool {
+			return op == vfs.OpCreate && strings.Contains(name, "/k/") && strings.Contains(name, "-Data.db")
+		}}
+		s := newSkewed(t, fault.install, 1, 0, 0, 0)
+		n, down := s.nodes[0], s.nodes[2]
+		s.put(0, 100, 1, n)
+		s.must(n.engine.Flush(t.Context()))
+		time.Sleep(5 * time.Second)
+		s.kill(down)
+		s.awaitDown(down)
+		clean := func(fails bool) {
+			t.Helper()
+			_, failure := n.Tables.Cleanup(t.Context(), admin.CleanupArguments{}, []*schema.Table{s.table})
+			if list, err := n.Tables.ListSnapshots(); err != nil || len(list) != 1 || (failure != nil) != fails {
+				t.Errorf("the cleanup ends with %v, and the snapshots are %v: %v", failure, list, err)
+			}
+		}
+		fault.node.Store(&n.self.Internode)
+		clean(true)
+		clean(true)
+		fault.node.Store(nil)
+		s.must(n.engine.Snapshots().Clear(func(*snapshot.Snapshot) bool { return true }))
+		clean(false)
+	})
+}
+
+// TestCleanupBesideDeadReplica cleans a node while one of two replicas is being removed. That replica alone may have had some writes.
+func TestCleanupBesideDeadReplica(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := newSkewed(t, nil, 2, 0, 0, 0, 0)
+		n, dead, removed := s.nodes[0], s.nodes[3], make(chan error, 1)
+		s.put(0, 100, 1, n)
+		time.Sleep(5 * time.Second)
+		s.kill(dead)
+		s.awaitDown(dead)
+		go func() { removed <- errorOf(n.Members.RemoveNode(t.Context(), uuidText(dead.self.ID))) }()
+		s.must(n.awaitMetadata(t.Context(), func(m *metadata.State) bool { return m.IsLost(dead.self.ID) }))
+		s.must(n.Members.data.Clean(t.Context(), []*schema.Table{s.table}, 0), <-removed)
+		if list, err := n.Tables.ListSnapshots(); err != nil || len(list) != 1 {
+			t.Errorf("the snapshots are %v: %v", list, err)
+		}
+	})
 }

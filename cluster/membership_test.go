@@ -5,18 +5,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
-	"net"
 	"net/netip"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -27,110 +23,6 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
-
-// growing is a ring to which nodes are added.
-type growing struct {
-	t       testing.TB
-	replace netip.AddrPort // for the next node
-	adjust  func(*Options) // may be nil
-	random  *rand.Rand     // chooses nodes, keys, and what a power cut leaves
-	mu      sync.Mutex
-	nodes   []*Node
-	// machines are what nodes run on, by their addresses.
-	machines map[netip.AddrPort]*machine
-}
-
-func newGrowing(t testing.TB, adjust func(*Options)) *growing {
-	return &growing{t: t, adjust: adjust, random: harness.Rand(1), machines: map[netip.AddrPort]*machine{}}
-}
-
-// machine is the part of a node that survives a kill.
-type machine struct {
-	fs       *vfs.Mem
-	faultnet *faultnet.Network
-	closed   bool
-}
-
-// add starts a new node and returns when it is in the ring.
-func (g *growing) add() *Node {
-	g.t.Helper()
-	n, err := g.start(g.t.Context(), netip.MustParseAddrPort("127.0.0.1:0"), vfs.NewMem())
-	if err != nil {
-		g.t.Fatal(err)
-	}
-	return n
-}
-
-// start starts a node on a machine.
-func (g *growing) start(ctx context.Context, at netip.AddrPort, fs *vfs.Mem) (*Node, error) {
-	l, err := harness.Listen(g.t, at.String())
-	if err != nil {
-		return nil, err
-	}
-	addr := l.Addr().(*net.TCPAddr).AddrPort()
-	m := &machine{fs: fs, faultnet: faultnet.New(harness.Dialer(g.t))}
-	g.mu.Lock()
-	g.machines[addr] = m
-	seed := addr
-	if len(g.nodes) > 0 {
-		seed = g.nodes[0].self.Internode
-	}
-	g.mu.Unlock()
-	log := slog.New(slog.DiscardHandler)
-	if os.Getenv("HELENUS_LOG") != "" {
-		log = slog.New(slog.NewTextHandler(os.Stderr, nil)).With(slog.Any("node", addr))
-	}
-	o := Options{
-		FS: fs, Dir: "data", ClusterName: "c", DC: "datacenter1", Rack: "rack1", NumTokens: 16, Partitioner: token.Murmur3{},
-		Internode: addr, Native: netip.AddrPortFrom(addr.Addr(), addr.Port()-1), Log: log,
-		Peers: &PeerOptions{Listener: m.faultnet.Listener(l), Dial: m.faultnet.Dial, Seeds: []netip.AddrPort{seed}, Replace: g.replace},
-	}
-	if g.adjust != nil {
-		g.adjust(&o)
-	}
-	n, err := Open(ctx, o)
-	if err != nil {
-		return nil, err
-	}
-	g.t.Cleanup(func() {
-		if !m.closed {
-			if err := n.Close(); err != nil {
-				g.t.Error(err)
-			}
-		}
-	})
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.nodes = append(g.nodes, n)
-	return n, nil
-}
-
-// kill ends a node as a power cut does, and returns its disk.
-func (g *growing) kill(n *Node) *vfs.Mem {
-	g.mu.Lock()
-	m := g.machines[n.self.Internode]
-	g.mu.Unlock()
-	m.faultnet.Pull()
-	m.closed = true
-	disk := m.fs.CrashClone(g.random)
-	g.remove(n)
-	_ = n.Close() // the returned disk is a clone, so Close cannot change it
-	return disk
-}
-
-// any returns a node that serves clients.
-func (g *growing) any() *Node {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.nodes[g.random.IntN(len(g.nodes))]
-}
-
-// remove takes a node away, without waiting for anything.
-func (g *growing) remove(n *Node) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.nodes = slices.DeleteFunc(g.nodes, func(x *Node) bool { return x == n })
-}
 
 // errorOf drops the warning of a verb.
 func errorOf[T any](_ T, err error) error { return err }

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -13,17 +12,6 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
-
-// openRingWithNetworks opens a ring whose nodes can be cut off from each other.
-func openRingWithNetworks(t testing.TB, n int) ([]*Node, []*faultnet.Network) {
-	t.Helper()
-	networks := make([]*faultnet.Network, n)
-	nodes := openRingWith(t, n, func(i int, o *Options) {
-		c := faultnet.New(o.Peers.Dial)
-		networks[i], o.Peers.Dial, o.Peers.Listener = c, c.Dial, c.Listener(o.Peers.Listener)
-	})
-	return nodes, networks
-}
 
 // writeByte writes a row with one byte for a key.
 func writeByte(n *Node, t *schema.Table, key, value byte, cl cql.Consistency) error {

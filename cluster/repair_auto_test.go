@@ -114,12 +114,7 @@ func TestScheduleAfterRestart(t *testing.T) {
 		if err := n.Repairs.PauseRepairs(true); err != nil {
 			t.Fatal(err)
 		}
-		m := g.machines[n.self.Internode]
-		g.remove(n)
-		if m.closed = true; n.Close() != nil {
-			t.Fatal("the node does not end")
-		}
-		again, err := g.start(t.Context(), n.self.Internode, m.fs)
+		again, err := g.start(t.Context(), n.self.Internode, g.shutDown(n))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -98,11 +98,7 @@ func TestRoundsReadOnlyChanges(t *testing.T) {
 		r.round()
 		reads("the old row is everywhere", 0, 0)
 
-		m := r.machines[c.self.Internode]
-		r.remove(c)
-		m.closed = true
-		r.must(c.Close())
-		c, err := r.start(t.Context(), c.self.Internode, m.fs)
+		c, err := r.start(t.Context(), c.self.Internode, r.shutDown(c))
 		r.must(err)
 		r.awaitUp()
 		reads("a restart", 0, 0)

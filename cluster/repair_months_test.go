@@ -267,11 +267,8 @@ func (m *months) switchOff() {
 		if m.random.IntN(4) == 0 {
 			return m.stop(n)
 		}
-		machine := m.machines[n.self.Internode]
-		m.growing.remove(n)
-		machine.closed = true
-		m.must(n.engine.Flush(m.t.Context(), m.table.ID), n.Close())
-		return machine.fs
+		m.must(n.engine.Flush(m.t.Context(), m.table.ID))
+		return m.shutDown(n)
 	})
 	m.ahead += time.Duration(30+m.random.IntN(100)) * day
 	m.set(m.ahead, nodes...)

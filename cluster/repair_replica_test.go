@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -35,17 +34,6 @@ func newDiverging(t *testing.T, adjust func(*Options)) *diverging {
 	d.awaitUp()
 	d.table = testKeyspace(t, d.nodes[0], 3)
 	return d
-}
-
-func (d *diverging) awaitUp() {
-	harness.Await(d.t, "the nodes see each other", func() bool { return all(d.nodes, func(x *Node) bool { return len(x.livePeers()) == len(d.nodes)-1 }) })
-}
-
-func (d *diverging) must(errs ...error) {
-	d.t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		d.t.Fatal(err)
-	}
 }
 
 // mutation sets a key to v. For 0 it is a deletion that is a month old.

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"testing"
 
 	"github.com/helenusdb/helenus/internal/harness"
@@ -11,24 +10,15 @@ import (
 func TestRestart(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
-		options := make([]Options, 3)
-		nodes := openRingWith(t, 3, func(i int, o *Options) { options[i] = *o })
-		if err := nodes[2].Close(); err != nil {
-			t.Fatal(err)
-		}
+		g := newGrowing(t, nil)
+		nodes := []*Node{g.add(), g.add(), g.add()}
+		g.awaitUp()
+		disk := g.shutDown(nodes[2])
 		harness.Await(t, "node 3 is missed", func() bool { return len(nodes[0].livePeers()) == 1 })
 		testKeyspace(t, nodes[0], 3)
-		o := options[2]
-		peers := *o.Peers
-		var err error
-		if peers.Listener, err = harness.Listen(t, o.Internode.String()); err != nil {
-			t.Fatal(err)
-		}
-		o.Peers = &peers
-		if nodes[2], err = Open(context.Background(), o); err != nil {
-			t.Fatal(err)
-		}
-		if nodes[2].Schema().Table("k", "t") == nil {
+		back, err := g.start(t.Context(), nodes[2].self.Internode, disk)
+		g.must(err)
+		if back.Schema().Table("k", "t") == nil {
 			t.Error("the node is open and does not know a table that was made while it was away")
 		}
 	})

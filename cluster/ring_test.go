@@ -3,9 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"log/slog"
-	"net"
-	"net/netip"
 	"slices"
 	"sync"
 	"testing"
@@ -14,60 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
-
-// openRing opens nodes of one cluster in this process, in memory.
-func openRing(t testing.TB, n int) []*Node {
-	t.Helper()
-	return openRingWith(t, n, func(int, *Options) {})
-}
-
-// openRingWith is like openRing but lets adjust change each node's options.
-func openRingWith(t testing.TB, n int, adjust func(i int, o *Options)) []*Node {
-	t.Helper()
-	listeners := make([]net.Listener, n)
-	addrs := make([]netip.AddrPort, n)
-	for i := range n {
-		l, err := harness.Listen(t, "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		listeners[i], addrs[i] = l, l.Addr().(*net.TCPAddr).AddrPort()
-	}
-	nodes := make([]*Node, n)
-	errs := make([]error, n)
-	var wg sync.WaitGroup
-	for i := range n {
-		wg.Go(func() {
-			o := Options{
-				FS: vfs.NewMem(), ClusterName: "c", DC: "datacenter1", Rack: "rack1", NumTokens: 16, Partitioner: token.Murmur3{},
-				Internode: addrs[i], Native: netip.AddrPortFrom(addrs[i].Addr(), uint16(9000+i)), Log: slog.New(slog.DiscardHandler),
-				Peers: &PeerOptions{Listener: listeners[i], Dial: harness.Dialer(t), Seeds: addrs[:1]},
-			}
-			adjust(i, &o)
-			nodes[i], errs[i] = Open(context.Background(), o)
-		})
-	}
-	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	harness.Await(t, "the nodes see each other", func() bool { return all(nodes, func(x *Node) bool { return len(x.livePeers()) == n-1 }) })
-	t.Cleanup(func() {
-		for _, x := range nodes {
-			if err := x.Close(); err != nil {
-				t.Error(err)
-			}
-		}
-	})
-	return nodes
-}
 
 func all(nodes []*Node, f func(*Node) bool) bool {
 	return !slices.ContainsFunc(nodes, func(x *Node) bool { return !f(x) })
