@@ -2,16 +2,13 @@ package localring
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
 	"slices"
-	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/internal/dialer"
@@ -29,13 +26,8 @@ type Node struct {
 	disk    slowDisk
 	log     *slog.Logger
 
-	mu  longlock.Mutex     // guards the rest
-	run *instance.Instance // nil while the node is down
-	// The network "peers" carries the node's connections with other nodes, and "clients" carries its connections with clients. Each start
-	// creates both networks anew.
-	peers, clients *faultnet.Network
-	// This flag is set when the node is killed. It silences the log of the killed instance.
-	dead *atomic.Bool
+	mu  longlock.Mutex // guards the rest
+	run *Process       // nil while the node is down
 }
 
 // Host returns the address of the node without a port.
@@ -84,22 +76,17 @@ func (x *Node) Start(ctx context.Context) error {
 	if x.run != nil {
 		return nil
 	}
-	x.peers, x.clients = faultnet.New(x.dial), faultnet.New(x.dial)
-	x.options.Dial, x.options.Listen, x.options.Disk = x.peers.Dial, x.listen, x.disk.wrap
-	x.dead = new(atomic.Bool)
-	run, err := instance.Launch(ctx, x.cfg, &x.options, &x.budget, slog.New(mortal{x.log.Handler(), x.dead}))
-	if err != nil {
+	run := NewProcess(x.dial)
+	x.options.Listen, x.options.Disk = func(address string) (net.Listener, error) { return x.listen(run, address) }, x.disk.wrap
+	if err := run.Launch(ctx, x.cfg, &x.options, &x.budget, x.log.Handler()); err != nil {
 		return fmt.Errorf("node %d: %w", x.Number, err)
-	}
-	if err := run.Accept(); err != nil {
-		return errors.Join(err, run.Close())
 	}
 	x.run = run
 	return nil
 }
 
 // listen opens one of the node's ports.
-func (x *Node) listen(address string) (net.Listener, error) {
+func (x *Node) listen(run *Process, address string) (net.Listener, error) {
 	for kind, p := range x.ports {
 		if p == nil || p.address.String() != address {
 			continue
@@ -110,9 +97,9 @@ func (x *Node) listen(address string) (net.Listener, error) {
 		}
 		switch kind {
 		case native:
-			l = x.clients.Listener(l)
+			l = run.Clients.Listener(l)
 		case internode:
-			l = x.peers.Listener(l)
+			l = run.Peers.Listener(l)
 		}
 		return l, nil
 	}
@@ -132,9 +119,7 @@ func (x *Node) killLocked() error {
 	}
 	run := x.run
 	x.run = nil
-	x.dead.Store(true)
-	x.peers.Cut()
-	x.clients.Cut()
+	run.Silence()
 	x.disk.set(0)
 	return run.Kill()
 }
@@ -150,25 +135,25 @@ func (x *Node) Flush(ctx context.Context, keyspace string) (err error) {
 }
 
 // CutOff blocks all traffic between the node and the other nodes, without closing any connection. Clients can still reach the node.
-func (x *Node) CutOff() { x.with(func() { x.peers.Pull() }) }
+func (x *Node) CutOff() { x.with(func() { x.run.Peers.Pull() }) }
 
 // IsCutOff reports whether the node is cut off.
 func (x *Node) IsCutOff() (cut bool) {
-	x.with(func() { cut = !x.peers.Plugged() })
+	x.with(func() { cut = !x.run.Peers.Plugged() })
 	return cut
 }
 
 // Slow delays everything that clients and peers send to the node by d. The node goes on serving its clients, however slowly.
 func (x *Node) Slow(d time.Duration) {
 	x.with(func() {
-		x.peers.Slow(d)
-		x.clients.Slow(d)
+		x.run.Peers.Slow(d)
+		x.run.Clients.Slow(d)
 		x.run.Node.Health.KeepServing(d > 0)
 	})
 }
 
 // SlowLink delays everything that the other nodes send to the node by d. Clients still reach it quickly.
-func (x *Node) SlowLink(d time.Duration) { x.with(func() { x.peers.Slow(d) }) }
+func (x *Node) SlowLink(d time.Duration) { x.with(func() { x.run.Peers.Slow(d) }) }
 
 // SlowDisk delays each read, write and sync of the node's files by d.
 func (x *Node) SlowDisk(d time.Duration) { x.disk.set(d) }
@@ -180,9 +165,9 @@ func (x *Node) Unprotect() { x.with(func() { x.run.Node.Health.TurnOff() }) }
 func (x *Node) Heal() {
 	x.disk.set(0)
 	x.with(func() {
-		x.peers.Slow(0)
-		x.clients.Slow(0)
-		x.peers.Plug()
+		x.run.Peers.Slow(0)
+		x.run.Clients.Slow(0)
+		x.run.Peers.Plug()
 		x.run.Node.Health.KeepServing(false)
 	})
 }
@@ -199,28 +184,9 @@ func (x *Node) with(f func()) {
 // closeLocked shuts the node down cleanly and releases its ports.
 func (x *Node) closeLocked() (err error) {
 	if x.run != nil {
-		err = errors.Join(x.run.Finish(), x.run.Close())
+		err = x.run.Stop()
 		x.run = nil
 	}
 	x.ports.close()
 	return err
 }
-
-// mortal is a log handler that goes silent when its node is killed, as a real process would.
-type mortal struct {
-	slog.Handler
-	dead *atomic.Bool
-}
-
-// Enabled implements slog.Handler.
-func (m mortal) Enabled(ctx context.Context, l slog.Level) bool {
-	return !m.dead.Load() && m.Handler.Enabled(ctx, l)
-}
-
-// WithAttrs implements slog.Handler.
-func (m mortal) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return mortal{m.Handler.WithAttrs(attrs), m.dead}
-}
-
-// WithGroup implements slog.Handler.
-func (m mortal) WithGroup(name string) slog.Handler { return mortal{m.Handler.WithGroup(name), m.dead} }

@@ -1,16 +1,18 @@
 // Package site runs assembled nodes for a test, and offers them as their operator and their clients see them: through cassandra.yaml, CQL,
 // nodetool and the log. The nodes keep their files in memory. In a harness.Bubble they use its network and its time, and elsewhere real ports.
+//
+// Start serves most tests. A test that swaps disks and addresses between starts runs each localring.Process itself, on Hosts.
 package site
 
 import (
-	"bytes"
+	"context"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -27,7 +29,7 @@ import (
 type Site struct {
 	*localring.Ring
 	T   testing.TB
-	log logBuffer
+	log Log
 }
 
 // Start starts nodes with the text of a cassandra.yaml, and stops them when the test ends. It returns when all nodes see each other.
@@ -74,9 +76,15 @@ func (s *Site) Logged() string { return s.log.String() }
 
 // TryTool runs a command of nodetool against a node, and returns its output and its exit code.
 func (s *Site) TryTool(node int, command string) (string, int) {
-	var out logBuffer
 	x := s.Nodes[node]
-	code := nodetool.Run(harness.Context(s.T), strings.Fields(fmt.Sprintf("-h %s -p %d %s", x.Host(), x.AdminPort(), command)), &out, &out)
+	return ToolAt(harness.Context(s.T), fmt.Sprint(x.Host(), ":", x.AdminPort()), strings.Fields(command)...)
+}
+
+// ToolAt runs a command of nodetool against the address of an admin endpoint, and returns its output and its exit code.
+func ToolAt(ctx context.Context, address string, args ...string) (string, int) {
+	var out Log
+	host, port, _ := net.SplitHostPort(address)
+	code := nodetool.Run(ctx, append([]string{"-h", host, "-p", port}, args...), &out, &out)
 	return out.String(), code
 }
 
@@ -117,22 +125,4 @@ func (s *Site) Run(c *client.Conn, statements ...string) (res client.Result) {
 		}
 	}
 	return res
-}
-
-// logBuffer collects text from several goroutines.
-type logBuffer struct {
-	mu   sync.Mutex // guards text
-	text bytes.Buffer
-}
-
-func (b *logBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(p)
-}
-
-func (b *logBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.String()
 }

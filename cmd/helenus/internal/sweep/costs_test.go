@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"bytes"
 	"fmt"
 	"runtime"
 	"slices"
@@ -164,9 +163,7 @@ func (g *gauge) tool(command string) string {
 // logged counts a text in the logs of all nodes, without a copy of them.
 func (g *gauge) logged(text string) (count int) {
 	for _, n := range g.nodes {
-		n.log.mu.Lock()
-		count += bytes.Count(n.log.text.Bytes(), []byte(text))
-		n.log.mu.Unlock()
+		count += n.log.Count(text)
 	}
 	return count
 }

@@ -180,7 +180,7 @@ func (h history) run(absence string, changes [2][]string) {
 		h.attempt("DROP TABLE k1.filler")
 	}
 	if absence == runsOn {
-		h.away.peers.Plug()
+		h.away.run.Peers.Plug()
 		h.toolOn(h.away, "enablegossip")
 	}
 	h.start()

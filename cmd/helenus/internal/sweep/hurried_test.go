@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/harness/site"
 )
 
 const (
@@ -102,7 +103,7 @@ type operator struct {
 	// chores holds the nodetool commands that a warning has asked to run on each node.
 	chores   [][]string
 	commands sync.WaitGroup
-	journal  logBuffer
+	journal  site.Log
 }
 
 func newOperator(t *testing.T, seed uint64, counts tally) *operator {

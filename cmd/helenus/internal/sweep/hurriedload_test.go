@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/loader"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/harness/site"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -19,7 +20,7 @@ func loadInto(target *node) loader.Options {
 
 // loadFolder does what helenus sstable load does with the data folder of a stopped node, and returns its output.
 func loadFolder(stopped, target *node) (string, error) {
-	var out logBuffer
+	var out site.Log
 	err := loader.LoadNode(harness.Context(target.rig.t), stopped.disk, dataDir, loader.NodeOptions{Options: loadInto(target), Out: &out})
 	return out.String(), err
 }

@@ -6,11 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/faultnet"
-	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/localring"
 	"github.com/helenusdb/helenus/cql/tuning"
-	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/harness/site"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -33,18 +32,18 @@ type machine struct {
 	// dismissed says that the operator has tried to take the node out of the ring. returned says that it was started after it had left.
 	dismissed, returned bool
 	// told collects the messages about this machine's folder, and loaded says that the operator has loaded that folder.
-	told   logBuffer
+	told   site.Log
 	loaded bool
 	// starting is nil unless a start has begun and its outcome has not been taken.
 	starting *startup
 	scanner  diskScanner
 }
 
-// startup is a start in the background. run and err are set when done is closed.
+// startup is a start in the background. err is set when done is closed.
 type startup struct {
 	cancel context.CancelFunc
 	done   chan struct{}
-	run    *instance.Instance
+	run    *localring.Process
 	err    error
 }
 
@@ -119,12 +118,12 @@ func (o *operator) boot(m *machine) {
 // begin starts the node in the background, because a start may wait for the operator.
 func (m *machine) begin(seeds ...string) {
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &startup{cancel: cancel, done: make(chan struct{})}
-	m.cfg.Seeds, m.starting, m.peers = seeds, s, faultnet.New(harness.Dialer(m.rig.t))
+	s := &startup{cancel: cancel, done: make(chan struct{}), run: localring.NewProcess(m.rig.hosts.Dial)}
+	m.cfg.Seeds, m.starting = seeds, s
 	go func() {
 		defer close(s.done)
 		defer cancel()
-		s.run, s.err = m.launch(ctx)
+		s.err = m.launch(ctx, s.run)
 	}()
 }
 
@@ -143,10 +142,11 @@ func (o *operator) awaitStart(m *machine, limit time.Duration) bool {
 // exit takes the outcome of a start that has ended. It returns the error with which the process has exited since the last call, if any.
 func (m *machine) exit() error {
 	if s := m.starting; s != nil && isClosed(s.done) {
-		if m.starting, m.run = nil, s.run; s.err != nil {
-			m.peers.Cut()
+		if m.starting = nil; s.err != nil {
+			s.run.Silence()
 			return s.err
 		}
+		m.run = s.run
 	}
 	if m.run == nil {
 		return nil
@@ -167,11 +167,13 @@ func (m *machine) halt() {
 		m.kill()
 		return
 	}
-	m.peers.Cut()
+	s.run.Silence()
 	files := m.disk.KillClone()
 	s.cancel()
 	<-s.done
-	m.starting, m.run = nil, s.run
+	if m.starting = nil; s.err == nil {
+		m.run = s.run
+	}
 	m.kill()
 	m.disk = files
 }

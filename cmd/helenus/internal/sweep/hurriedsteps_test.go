@@ -159,8 +159,14 @@ func (o *operator) cancel(m *machine, state string) bool {
 	if !o.waitFor(attention/3, func() bool { return m.state == state }) {
 		return false
 	}
-	m.peers.Slow(50 * time.Millisecond)
-	defer m.peers.Slow(0)
+	run := m.run
+	if m.starting != nil {
+		run = m.starting.run
+	}
+	if run != nil {
+		run.Peers.Slow(50 * time.Millisecond)
+		defer run.Peers.Slow(0)
+	}
 	time.Sleep(time.Duration(o.rand.IntN(2000)) * time.Millisecond)
 	o.runClients(o.anyOf(serves))
 	return o.command(o.anyOf(serves), nil, attention, "cancelmove", m.id)

@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,20 +11,19 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
-	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+	"github.com/helenusdb/helenus/cluster/localring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/harness/site"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -44,10 +42,7 @@ type rig struct {
 	scene scene
 	// firstSchema is the first node's metadata log from before the keyspace was created.
 	firstSchema []byte
-	// ports maps the address that the nodes know a node by to the port on which it really listens.
-	ports sync.Map
-	// links has the connections that the nodes have opened to each other.
-	links sync.Map
+	hosts       *site.Hosts
 }
 
 // hook is asked before each operation on a node's files, and fails it by an error. It may block.
@@ -62,7 +57,7 @@ type node struct {
 	hook atomic.Pointer[hook]
 	// wrote has the names of the kinds of files that the node has created.
 	wrote sync.Map
-	log   logBuffer
+	log   site.Log
 	// failWrites names a keyspace whose writes the node refuses from its next start.
 	failWrites string
 	// wrap, unless nil, wraps the node's file system from its next start.
@@ -71,15 +66,14 @@ type node struct {
 	awaitsCallers bool
 
 	// The rest belongs to one run. run is nil while the node is down.
-	run    *instance.Instance
-	peers  *faultnet.Network
+	run    *localring.Process
 	native atomic.Pointer[net.TCPAddr]
 	conn   *client.Conn
 }
 
 // newRig returns a rig with empty disks. Its nodes do not run yet, and are killed when the test ends.
 func newRig(t *testing.T, nodes int) *rig {
-	r := &rig{t: t, model: newModel()}
+	r := &rig{t: t, model: newModel(), hosts: &site.Hosts{T: t}}
 	for i := range nodes {
 		cfg := config.Default()
 		cfg.ListenAddress = fmt.Sprintf("127.0.0.%d", i+1)
@@ -100,12 +94,12 @@ func newRig(t *testing.T, nodes int) *rig {
 			n.setHook(nil)
 			n.kill()
 			if t.Failed() {
-				t.Logf("the log of %s ends:\n%s", n, n.log.tail(25))
+				t.Logf("the log of %s ends:\n%s", n, n.log.Tail(25))
 			}
 		}
 		// Package testing keeps this function until the parent test ends. The disks of a whole sweep would take over 15 GB.
 		r.nodes = nil
-		r.links.Clear()
+		r.hosts.HangUp()
 	})
 	return r
 }
@@ -202,82 +196,51 @@ func (n *node) start() error {
 	if n.run != nil {
 		return nil
 	}
-	n.peers = faultnet.New(harness.Dialer(n.rig.t))
+	run := localring.NewProcess(n.rig.hosts.Dial)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	run, err := n.launch(ctx)
+	err := n.launch(ctx, run)
 	if err == nil {
 		n.run = run
 	}
 	return err
 }
 
-// launch is the part of a start that may run in another goroutine. The caller sets n.peers before it, and n.run after it.
-func (n *node) launch(ctx context.Context) (*instance.Instance, error) {
+// launch is the part of a start that may run in another goroutine. The caller sets n.run after it.
+func (n *node) launch(ctx context.Context, run *localring.Process) error {
 	budget, err := instance.Share(n.cfg, 8)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	options := &instance.Options{
-		NewCluster: !n.awaitsCallers, Listen: n.listen, Dial: n.dial, AdminGiven: true, FailWrites: n.failWrites,
-		FS: &vfs.Faulty{FS: n.disk, Hook: n.before}, Disk: n.wrap,
+		NewCluster: !n.awaitsCallers, AdminGiven: true, FailWrites: n.failWrites, FS: &vfs.Faulty{FS: n.disk, Hook: n.before}, Disk: n.wrap,
+		Listen: func(address string) (net.Listener, error) { return n.listen(run, address) },
 	}
-	run, err := instance.Launch(ctx, n.cfg, options, &budget, slog.New(slog.NewTextHandler(&n.log, nil)))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", n, err)
+	if err := run.Launch(ctx, n.cfg, options, &budget, slog.NewTextHandler(&n.log, nil)); err != nil {
+		return fmt.Errorf("%s: %w", n, err)
 	}
-	if err := run.Accept(); err != nil {
-		return nil, errors.Join(err, run.Close())
-	}
-	return run, nil
+	return nil
 }
 
-// listen opens a free port in place of the one that the settings name.
-func (n *node) listen(address string) (net.Listener, error) {
-	l, err := harness.Listen(n.rig.t, "127.0.0.1:0")
+func (n *node) listen(run *localring.Process, address string) (net.Listener, error) {
+	l, err := n.rig.hosts.Listen(address)
 	if err != nil {
 		return nil, err
 	}
 	switch int(netip.MustParseAddrPort(address).Port()) {
 	case n.cfg.StoragePort:
-		n.rig.ports.Store(address, l.Addr().String())
-		return &peerListener{n.peers.Listener(l), sync.OnceFunc(func() { n.rig.ports.Delete(address) })}, nil
+		return run.Peers.Listener(l), nil
 	case n.cfg.NativePort:
 		n.native.Store(l.Addr().(*net.TCPAddr))
 	}
 	return l, nil
 }
 
-// peerListener leaves the rig's ports when it is closed, because another program may get its port.
-type peerListener struct {
-	net.Listener
-	leave func()
-}
-
-func (l *peerListener) Close() error {
-	l.leave()
-	return l.Listener.Close()
-}
-
-func (n *node) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	port, ok := n.rig.ports.Load(address)
-	if !ok {
-		return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
-	}
-	c, err := n.peers.Dial(ctx, network, port.(string))
-	if err == nil {
-		n.rig.links.Store(c, nil)
-	}
-	return c, err
-}
-
 // pull cuts a node off until its cable is plugged in again. It ends the connections between all nodes, because their buffers
 // would keep messages for that node.
 func (n *node) pull() {
-	n.peers.Pull()
-	for c := range n.rig.links.Range {
-		_ = c.(net.Conn).Close() // it may have ended before
-	}
+	n.run.Peers.Pull()
+	n.rig.hosts.HangUp()
 }
 
 // stop shuts the node down as SIGTERM does.
@@ -288,7 +251,7 @@ func (n *node) stop() error {
 	hangUp(&n.conn)
 	run := n.run
 	n.run = nil
-	return errors.Join(run.Finish(), run.Close())
+	return run.Stop()
 }
 
 // kill ends the node as SIGKILL does: its files stay as they are at this moment.
@@ -296,14 +259,13 @@ func (n *node) kill() {
 	if n.run == nil {
 		return
 	}
-	n.peers.Cut()
+	n.run.Silence()
 	n.abandon(n.disk.KillClone())
 }
 
 // abandon ends a running node, and gives it the files that an earlier kill would have left.
 func (n *node) abandon(left *vfs.Mem) {
 	hangUp(&n.conn)
-	n.peers.Cut()
 	_ = n.run.Kill() // a killed process reports nothing
 	n.run, n.disk = nil, left
 }
@@ -353,14 +315,13 @@ func (n *node) nodetool(args ...string) (string, error) {
 
 // nodetoolAt is nodetool for another goroutine, during which the node may be stopped. It takes the address of the admin endpoint.
 func (n *node) nodetoolAt(address string, args ...string) (string, error) {
-	host, port, _ := net.SplitHostPort(address)
 	ctx, cancel := context.WithTimeout(harness.Context(n.rig.t), patience)
 	defer cancel()
-	var out logBuffer
-	if code := nodetool.Run(ctx, append([]string{"-h", host, "-p", port}, args...), &out, &out); code != 0 {
-		return out.String(), fmt.Errorf("%s, nodetool %s: %s", n, strings.Join(args, " "), &out)
+	out, code := site.ToolAt(ctx, address, args...)
+	if code != 0 {
+		return out, fmt.Errorf("%s, nodetool %s: %s", n, strings.Join(args, " "), out)
 	}
-	return out.String(), nil
+	return out, nil
 }
 
 // files returns the paths of the node's files of a kind, sorted.
@@ -381,27 +342,4 @@ func (n *node) files(k *kind) (found []string) {
 	walk(otherDir)
 	walk(logDir)
 	return found
-}
-
-// logBuffer collects text from several goroutines.
-type logBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (b *logBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(p)
-}
-
-func (b *logBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.String()
-}
-
-func (b *logBuffer) tail(n int) string {
-	lines := strings.SplitAfter(b.String(), "\n")
-	return strings.Join(lines[max(len(lines)-n, 0):], "")
 }

@@ -36,16 +36,16 @@ var troubles = []trouble{
 	{"stall", nil, 2500 * time.Millisecond}, // longer than a write's time-out
 }
 
-// site is an operation on a kind of file during a step of the workload.
-type site struct {
+// spot is an operation on a kind of file during a step of the workload.
+type spot struct {
 	kind string
 	step int // index in the rig's steps
 	op   vfs.Op
 }
 
-// failure is one case of the sweep: the n-th operation of a site, counted from 1, meets a trouble.
+// failure is one case of the sweep: the n-th operation of a spot, counted from 1, meets a trouble.
 type failure struct {
-	site
+	spot
 	n int
 	trouble
 }
@@ -79,16 +79,16 @@ func TestFailingWrites(t *testing.T) {
 }
 
 // countOperations runs the workload and counts the operations of the first node.
-func (r *rig) countOperations() map[site]int {
+func (r *rig) countOperations() map[spot]int {
 	var mu sync.Mutex
-	counts, steps := map[site]int{}, r.steps()
+	counts, steps := map[spot]int{}, r.steps()
 	r.nodes[0].publishChanges()
 	for i, s := range steps {
 		r.nodes[0].setHook(func(op vfs.Op, name string) error {
 			if k := kindOf(name); k != nil && slices.Contains(changing, op) {
 				mu.Lock()
 				defer mu.Unlock()
-				counts[site{k.name, slices.IndexFunc(steps, func(x step) bool { return x.name == steps[i].name }), op}]++
+				counts[spot{k.name, slices.IndexFunc(steps, func(x step) bool { return x.name == steps[i].name }), op}]++
 			}
 			return nil
 		})
@@ -101,15 +101,15 @@ func (r *rig) countOperations() map[site]int {
 	return maps.Clone(counts)
 }
 
-// failuresOf returns the cases of a kind: the first, the second and a later operation of each site, with the troubles in
+// failuresOf returns the cases of a kind: the first, the second and a later operation of each spot, with the troubles in
 // turn. The sample has two cases, and no stall.
-func failuresOf(kind string, counts map[site]int) (list []failure) {
-	sites := slices.DeleteFunc(slices.Collect(maps.Keys(counts)), func(s site) bool { return s.kind != kind })
-	slices.SortFunc(sites, func(a, b site) int { return cmp.Or(cmp.Compare(a.step, b.step), cmp.Compare(a.op, b.op)) })
-	if !whole && len(sites) > 0 {
-		return []failure{{sites[len(sites)-1], 1, troubles[0]}, {sites[len(sites)/3], 1, troubles[1]}}
+func failuresOf(kind string, counts map[spot]int) (list []failure) {
+	spots := slices.DeleteFunc(slices.Collect(maps.Keys(counts)), func(s spot) bool { return s.kind != kind })
+	slices.SortFunc(spots, func(a, b spot) int { return cmp.Or(cmp.Compare(a.step, b.step), cmp.Compare(a.op, b.op)) })
+	if !whole && len(spots) > 0 {
+		return []failure{{spots[len(spots)-1], 1, troubles[0]}, {spots[len(spots)/3], 1, troubles[1]}}
 	}
-	for i, s := range sites {
+	for i, s := range spots {
 		for j, n := range slices.Compact([]int{1, min(2, counts[s]), max(counts[s]/3, min(2, counts[s]))}) {
 			list = append(list, failure{s, n, troubles[(i+j+len(kind))%len(troubles)]})
 		}
