@@ -59,7 +59,7 @@ func TestStopClients(t *testing.T) {
 				t.Error("the clients of another node wait for ever")
 			}
 		}
-		nodes[0].Clients.quiesceOthers(true)
+		nodes[0].Clients.QuiesceOthers(true)
 		harness.Await(t, "clients wait no more", func() bool { return !natives[1].quiesced.Load() })
 	})
 }

@@ -147,7 +147,7 @@ func TestPurgeAfterFastBallots(t *testing.T) {
 				for k := range 2 * fewKeys {
 					n := s.nodes[k%2]
 					_, _ = n.replica.Paxos(messaging.PaxosPrepare, &paxos.Request{
-						Table: s.table.ID, Key: keyOf(k / 2), Ballot: paxos.Ballot{Time: ballot}, Electorate: ring.Elect(n.nodes(), cql.Serial, "").ID,
+						Table: s.table.ID, Key: keyOf(k / 2), Ballot: paxos.Ballot{Time: ballot}, Electorate: ring.Elect(n.view.Nodes(), cql.Serial, "").ID,
 					})
 				}
 			}
@@ -205,7 +205,7 @@ func TestJoinerWithSlowClock(t *testing.T) {
 		n = s.resume(n, disk)
 		s.awaitUp()
 		// The rows have no other replica, so the node refuses them until the operator accepts them.
-		harness.Await(t, "the node asks for a scrub", func() bool { return strings.Contains(strings.Join(n.Refills.filler.Waits(), ""), "nodetool scrub k,") })
+		harness.Await(t, "the node asks for a scrub", func() bool { return strings.Contains(strings.Join(n.Refills.Filler.Waits(), ""), "nodetool scrub k,") })
 		s.must(errorOf(n.Tables.Scrub(t.Context(), admin.ScrubArguments{}, []*schema.Table{s.table})))
 		s.awaitWhole(n)
 		s.expectRows(n, cql.All, fewKeys)
@@ -256,7 +256,7 @@ func TestCopyWithRowsOfFastClock(t *testing.T) {
 			harness.Await(t, "the tombstones are old enough", func() bool {
 				time.Sleep(200 * time.Millisecond)
 				s.repair(admin.RepairOptions{Full: true}, "successfully")
-				from, _ := s.nodes[0].Repairs.purgeLimit(s.nodes[0].Schema().ByID.At(s.table.ID))
+				from, _ := s.nodes[0].retention.PurgeLimit(s.nodes[0].Schema().ByID.At(s.table.ID))
 				return from > deleted+1
 			})
 			s.compact(s.nodes...)
@@ -314,7 +314,7 @@ func TestBareJoinerGetsBallots(t *testing.T) {
 				t.Fatal(text, err)
 			}
 			for k := range fewKeys {
-				if replicas := n.placementOf(s.table).Replicas(token.Murmur3{}.Token(keyOf(k))); ring.Has(replicas, n.self.ID) {
+				if replicas := n.view.PlacementOf(s.table).Replicas(token.Murmur3{}.Token(keyOf(k))); ring.Has(replicas, n.self.ID) {
 					r, err := n.replica.Paxos(messaging.PaxosPrepare, &paxos.Request{
 						Table: s.table.ID, Key: keyOf(k), Ballot: paxos.Ballot{Time: time.Now().Add(time.Hour).UnixMicro()}, Electorate: ring.Elect(replicas, cql.Serial, "").ID,
 					})
@@ -333,13 +333,13 @@ func TestCounterOutlivesItsFile(t *testing.T) {
 	t.Parallel()
 	for name, keep := range map[string]func(s *skewed, keeper *Node){
 		"hint": func(s *skewed, keeper *Node) {
-			keeper.Hints.onHints(func(h *hint.Keeper) {
+			keeper.Hints.OnHints(func(h *hint.Keeper) {
 				h.Keep(s.nodes[2].self.ID, request.EncodeMutations(nil, s.cell(0, 1, 1)))
 				h.Flush()
 			})
 		},
 		"batch": func(s *skewed, keeper *Node) {
-			s.must(keeper.replica.KeepBatch(keeper.TimeUUID(), request.EncodeMutations(nil, s.cell(0, 1, 1))))
+			s.must(keeper.replica.KeepBatch(keeper.uuids.Next(), request.EncodeMutations(nil, s.cell(0, 1, 1))))
 		},
 		"paxos": func(s *skewed, _ *Node) { s.accept() },
 	} {
@@ -371,8 +371,8 @@ func TestKeptWritesAroundTruncate(t *testing.T) {
 		s.must(keeper.Hints.PauseHints(true))
 		keep := func(k int) {
 			ms := request.EncodeMutations(nil, s.cell(k, 1, 1))
-			keeper.Hints.onHints(func(h *hint.Keeper) { h.Keep(target.self.ID, ms); h.Flush() })
-			s.must(keeper.replica.KeepBatch(target.TimeUUID(), request.EncodeMutations(nil, s.cell(k+1, 1, 1))))
+			keeper.Hints.OnHints(func(h *hint.Keeper) { h.Keep(target.self.ID, ms); h.Flush() })
+			s.must(keeper.replica.KeepBatch(target.uuids.Next(), request.EncodeMutations(nil, s.cell(k+1, 1, 1))))
 		}
 		keep(0)
 		s.must(s.nodes[1].Truncator.Truncate(t.Context(), s.table))
@@ -456,7 +456,7 @@ func TestRepairUnderFastClock(t *testing.T) {
 		for _, n := range s.nodes {
 			n.Clocks.AcceptClock()
 		}
-		harness.Await(t, "the nodes agree on the time", func() bool { return all(s.nodes, func(n *Node) bool { return len(n.Clocks.clockWarnings()) == 0 }) })
+		harness.Await(t, "the nodes agree on the time", func() bool { return all(s.nodes, func(n *Node) bool { return len(n.Clocks.ClockWarnings()) == 0 }) })
 		n := s.nodes[0]
 		var b request.Builder
 		b.Reset(s.table, keyOf(0), token.Murmur3{}.Token(keyOf(0)))
@@ -528,7 +528,7 @@ func TestWrongClockIsTold(t *testing.T) {
 		fast.Gossiper.ServeClients(true)
 		harness.Await(t, "the nodes tell of the clock, and hear each other's gossip", func() bool {
 			return says(right, fast.self.Internode.String()+" is 730.0 days ahead") && says(fast, "ahead of the cluster's") &&
-				right.Gossiper.gossipValue(fast.self.Internode, gossip.RPCReady) == "true"
+				right.Gossiper.GossipValue(fast.self.Internode, gossip.RPCReady) == "true"
 		})
 		var most time.Duration
 		for _, e := range right.Reporter.Metrics().Endpoints {
@@ -553,11 +553,11 @@ func TestBootIn1970(t *testing.T) {
 			disk := s.stop(n)
 			s.set(time.Until(time.Unix(60, 0)), n)
 			n = s.resume(n, disk)
-			s.must(n.Proxy.Write(t.Context(), s.cell(0, 9-v, n.Timestamp(n.clock.Wall().UnixMicro())), cql.WriteSimple, cql.One))
+			s.must(n.Proxy.Write(t.Context(), s.cell(0, 9-v, n.clock.TimestampAt(n.clock.Wall().UnixMicro())), cql.WriteSimple, cql.One))
 			s.expect(0, 1, int64(9-v), n)
-			n.Clocks.saveClock()
+			n.Clocks.SaveClock()
 		}
-		if said := strings.Join(n.Clocks.clockWarnings(), " "); !strings.Contains(said, "clock is wrong") {
+		if said := strings.Join(n.Clocks.ClockWarnings(), " "); !strings.Contains(said, "clock is wrong") {
 			t.Errorf("the node says: %s", said)
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/wake"
@@ -78,10 +79,10 @@ type dataDisks struct {
 
 // Halts returns a channel that reports serious failures. After such a failure, the caller has to stop the node from serving, or end the
 // process.
-func (n *core) Halts() <-chan Halt { return n.disks.halts }
+func (n *Node) Halts() <-chan Halt { return n.disks.halts }
 
 // Healthy returns an error if only a restart can make the node work again.
-func (n *core) Healthy() error {
+func (n *Node) Healthy() error {
 	if err := n.disks.failure.Load(); err != nil {
 		return *err
 	}
@@ -127,9 +128,6 @@ func (d *dataDisks) close() {
 	d.stalls.Close()
 }
 
-// eventsID is the id of the table in which a node records truncations and drops.
-var eventsID = schema.TableID("system", "local")
-
 // standingShare returns how much of the reserved disk space the named file may always use. Some files must stay writable so that a full
 // disk can be freed. For example, a node can learn of a DROP only by appending to its metadata log. Likewise, it can delete old commit log
 // files only after writing its manifest.
@@ -151,7 +149,7 @@ func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
 	for _, id := range tables {
 		folders[hex.EncodeToString(id[:])] = true
 	}
-	own := hex.EncodeToString(eventsID[:])
+	own := hex.EncodeToString(localdata.EventsID[:])
 	return d.reserve.Lend(func(name string) reserve.Share {
 		parts := strings.Split(name, "/") // keyspace, table-id, and so on
 		if len(parts) == 1 {

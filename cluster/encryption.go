@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/helenusdb/helenus/cluster/internal/atrest"
+	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
@@ -11,31 +12,30 @@ import (
 )
 
 // newEncryption connects encryption at rest to a node.
-func newEncryption(n *core) *atrest.Service {
+func (n *Node) newEncryption() *atrest.Service {
 	o := &n.opts
 	work := append(o.Storage.WorkDirs(o.Dir), o.hintsDir())
 	return atrest.New(atrest.Options{
 		Disk: o.Encryption, DataDirs: append([]string{o.Dir}, o.Disks.More...), WorkDirs: work, Log: o.Log,
 		Go: func(f func(context.Context)) {
-			n.background.Go(func() {
+			n.life.Go(func() {
 				// A drain promises that the files change no more.
 				ctx, cancel := context.WithCancel(n.life)
 				defer cancel()
-				defer context.AfterFunc(n.undrained, cancel)()
+				defer context.AfterFunc(n.life.Undrained(), cancel)()
 				f(ctx)
 			})
 		},
 		Away: n.disks.away,
 		IsLeftover: func(name string) bool {
-			engine := n.opened.Load()
-			if engine == nil {
+			if !n.stage.reached(stageAssembled) {
 				return false
 			}
 			_, id, _ := folder.ParseTableDir(name) // another name gives the id of no table
-			_, err := engine.Dir(id)
+			_, err := n.engine.Dir(id)
 			return err != nil
 		},
-		RewriteSSTables: func(ctx context.Context) error { return rewriteStaleSSTables(ctx, n) },
+		RewriteSSTables: n.rewriteStaleSSTables,
 		StepUp: func() error {
 			if err := n.folder.StepUp(format.V9); err != nil {
 				return err
@@ -55,9 +55,9 @@ func mayBeEncrypted(o *Options) bool {
 }
 
 // rewriteStaleSSTables rewrites each live SSTable that has a file with another key than new files get.
-func rewriteStaleSSTables(ctx context.Context, n *core) error {
+func (n *Node) rewriteStaleSSTables(ctx context.Context) error {
 	// The flush waits for the flushes that have begun with the former key.
-	if err := unlessDropped(n.engine.Flush(ctx, ids(n.engine.Tables())...)); err != nil {
+	if err := localdata.UnlessDropped(n.engine.Flush(ctx, localdata.IDs(n.engine.Tables())...)); err != nil {
 		return err
 	}
 	return n.engine.Compactions().RewriteAll(ctx, func(dir string, l compaction.Live) bool {

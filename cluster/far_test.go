@@ -95,7 +95,7 @@ func (c *farCluster) fill(nodes []*Node, rows int) {
 		var b request.Builder
 		t, at := c.tables[k%len(c.tables)], token.Murmur3{}.Token(keyOf(k))
 		for _, n := range nodes {
-			if ring.Has(n.placementOf(t).Replicas(at), n.self.ID) {
+			if ring.Has(n.view.PlacementOf(t).Replicas(at), n.self.ID) {
 				b.Reset(n.Schema().ByID.At(t.ID), keyOf(k), at)
 				b.Row(nil)
 				b.Cell(row.Cell{Column: 2, Value: value, Timestamp: 1, Local: row.NoLocal})
@@ -111,7 +111,7 @@ func (c *farCluster) expect(n *Node, rows int) {
 	c.t.Helper()
 	got, want, open := 0, 0, request.KeyBound{Open: true}
 	for k := range rows {
-		if ring.Has(n.placementOf(c.tables[0]).Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
+		if ring.Has(n.view.PlacementOf(c.tables[0]).Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
 			want++
 		}
 	}
@@ -151,7 +151,7 @@ func TestFarWrite(t *testing.T) {
 			}
 		}
 		c.alter(&schema.PutKeyspace{Name: "k", DurableWrites: true, Replication: map[string]string{"class": "NetworkTopologyStrategy", "dc0": "1", "dc1": "3"}})
-		c.must(c.nodes[0].awaitReplication(t.Context(), "k"))
+		c.must(c.nodes[0].view.AwaitReplication(t.Context(), "k"))
 		put(cql.All)() // opens the connections
 		for _, cl := range []cql.Consistency{cql.Quorum, cql.EachQuorum, cql.All} {
 			if crossed := c.within(cl.String(), writes, 0, put(cl)); crossed[0] > writes*size*5/4 {
@@ -209,9 +209,9 @@ func TestFarRepair(t *testing.T) {
 		}
 		c.within("a full repair of equal replicas", 15, 0, repair(true))
 		c.within("an incremental repair of equal replicas", 15, 0, repair(false))
-		for part := range n.Repairs.ownedRepairRanges() {
+		for part := range n.Repairs.OwnedRepairRanges() {
 			if part.Keyspace == "k" {
-				c.within("a scheduled repair of a range", 8, 0, func() { c.must(n.Repairs.repairPart(t.Context(), part, false)) })
+				c.within("a scheduled repair of a range", 8, 0, func() { c.must(n.Repairs.RepairPart(t.Context(), part, false)) })
 				break
 			}
 		}

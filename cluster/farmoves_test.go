@@ -50,8 +50,8 @@ func (c *farCluster) costs(what string, mostTrips, mostRequests int, move func()
 		c.t.Errorf("%s may take %d round trips and %d requests", what, mostTrips, mostRequests)
 	}
 	for _, n := range c.nodes {
-		if !n.Members.decommissioned.Load() {
-			c.must(n.awaitMetadata(c.t.Context(), func(s *metadata.State) bool { return s.AtRest() && len(s.Unclean) == 0 }))
+		if n.Members.Mode() != "DECOMMISSIONED" {
+			c.must(n.view.AwaitMetadata(c.t.Context(), func(s *metadata.State) bool { return s.AtRest() && len(s.Unclean) == 0 }))
 		}
 	}
 }
@@ -115,7 +115,7 @@ func movesOn(t *testing.T, nodes, tokens int) {
 	c.tune = func(o *Options) { o.NumTokens, o.Peers.Replace = tokens, dead.self.Internode }
 	c.costs("replace", trips, each+2*pairs, func() { c.add(0) })
 	dead = c.stop()
-	c.costs("removenode", trips, each+2*pairs, func() { c.must(errorOf(first.Members.RemoveNode(ctx, uuidText(dead.self.ID)))) })
+	c.costs("removenode", trips, each+2*pairs, func() { c.must(errorOf(first.Members.RemoveNode(ctx, dead.self.ID.String()))) })
 	for _, n := range c.nodes {
 		c.expect(n, rows)
 	}

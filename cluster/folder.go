@@ -200,7 +200,7 @@ func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, ho
 }
 
 // markExternalFolders records the owner in each separately configured folder.
-func (n *core) markExternalFolders() error {
+func (n *Node) markExternalFolders() error {
 	for _, b := range n.opts.externalFolders() {
 		m, err := format.ReadMark(n.opts.FS, b.dir)
 		if err != nil {

@@ -11,9 +11,11 @@ import (
 	"path"
 
 	"github.com/helenusdb/helenus/cluster/hint"
+	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -26,12 +28,9 @@ import (
 // everything in tables. Helenus keeps its metadata in a log instead. So a snapshot carries the metadata in two special SSTables, called
 // parcels, which only wrap the metadata's bytes.
 //
-// The parcel in system.peers (see nodeCarrier) holds the node's identity, the ring and the schema. The parcel in system_schema.keyspaces
-// (see schemaCarrier) holds only the schema. The schema-only parcel is needed because tools leave out system.peers when they restore into
+// The parcel in system.peers (see localdata.NodeCarrier) holds the node's identity, the ring and the schema. The parcel in system_schema.keyspaces
+// (see localdata.SchemaCarrier) holds only the schema. The schema-only parcel is needed because tools leave out system.peers when they restore into
 // another cluster.
-
-func nodeCarrier(s *schema.Snapshot) *schema.Table   { return s.Table("system", "peers") }
-func schemaCarrier(s *schema.Snapshot) *schema.Table { return s.Table("system_schema", "keyspaces") }
 
 // replacedName is the file in which a restore keeps the metadata log that it has replaced.
 const replacedName = metadataName + ".replaced"
@@ -60,8 +59,8 @@ type nodeRestore struct {
 // newest. It returns nil if the folder has neither such a snapshot nor an interrupted restore.
 func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 	base := schema.NewSnapshot(system.Keyspaces()...)
-	r, nodeDir := &nodeRestore{fs: fsys, dir: dir, base: base}, folder.Dir(dir, nodeCarrier(base))
-	nodes, err := snapshot.ReadParcels(fsys, dir, nodeCarrier(base))
+	r, nodeDir := &nodeRestore{fs: fsys, dir: dir, base: base}, folder.Dir(dir, localdata.NodeCarrier(base))
+	nodes, err := snapshot.ReadParcels(fsys, dir, localdata.NodeCarrier(base))
 	if err != nil {
 		return nil, unreadable(err)
 	}
@@ -80,7 +79,7 @@ func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 	if r.node != nil {
 		return r, nil
 	}
-	schemas, err := snapshot.ReadParcels(fsys, dir, schemaCarrier(base))
+	schemas, err := snapshot.ReadParcels(fsys, dir, localdata.SchemaCarrier(base))
 	if err != nil {
 		return nil, unreadable(err)
 	}
@@ -148,10 +147,10 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	if err == nil {
 		// Two SSTables have carried the metadata: one with only the schema, and one with the node's identity too. Remove the schema-only
 		// SSTable first. If a crash left only the schema-only SSTable behind, the next start would create a new node.
-		err = snapshot.RemoveParcels(fsys, r.dir, schemaCarrier(r.base))
+		err = snapshot.RemoveParcels(fsys, r.dir, localdata.SchemaCarrier(r.base))
 	}
 	if err == nil {
-		err = snapshot.RemoveParcels(fsys, r.dir, nodeCarrier(r.base))
+		err = snapshot.RemoveParcels(fsys, r.dir, localdata.NodeCarrier(r.base))
 	}
 	return err
 }
@@ -265,4 +264,18 @@ func (n *Node) restoreSchema(ctx context.Context, parcel []byte) error {
 		}
 	}
 	return nil
+}
+
+// snapshotParcel returns the metadata that a snapshot of the given table must carry besides its rows. Only two system tables carry
+// metadata (see the functions localdata.NodeCarrier and localdata.SchemaCarrier). For all other tables the result is nil.
+func (n *Node) snapshotParcel(t *schema.Table) ([]byte, error) {
+	switch s := n.meta.State(); t.ID {
+	case localdata.NodeCarrier(s.Schema).ID:
+		return metadata.Save(n.opts.FS, path.Join(n.opts.Dir, metadataName), n.folder, n.self.ID, s)
+	case localdata.SchemaCarrier(s.Schema).ID:
+		x := savedSchema{Epoch: s.Schema.Epoch}
+		x.Changes = sliceutil.Append(x.Changes, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
+		return json.Marshal(&x)
+	}
+	return nil, nil
 }

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -59,7 +60,7 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 			must(errors.Join(err, n.engine.Sync()))
 		}
 		write(1)
-		saved := []*schema.Table{table, nodeCarrier(n.Schema()), schemaCarrier(n.Schema())}
+		saved := []*schema.Table{table, localdata.NodeCarrier(n.Schema()), localdata.SchemaCarrier(n.Schema())}
 		must(n.Tables.Snapshot(t.Context(), "s", false, 0, saved))
 		reader, err := n.engine.Live(table.ID)
 		must(errors.Join(err, n.engine.Truncate(table.ID, nil)))
@@ -99,7 +100,7 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 			}
 			for i, cut := range cuts {
 				n := open(cut)
-				got, err := n.Tables.tally(t.Context(), table, 0, row.LastExpiry)
+				got, err := n.Tables.Tally(t.Context(), table, 0, row.LastExpiry)
 				if err != nil || got.Rows != 1 || (n.self.ID == host) != withNode || exists(cut, "/d/"+smallfile.RestoreMark.Name) {
 					t.Errorf("with the node %v, cut %d of %d: %d rows, host id %v, was %v: %v", withNode, i, len(cuts), got.Rows, n.self.ID, host, err)
 				}

@@ -221,7 +221,7 @@ func TestJoinGoesOnWhenThereIsRoom(t *testing.T) {
 		entered := make(chan error, 1)
 		go func() { entered <- joiner.Members.EnterRing(t.Context()) }()
 		harness.Await(t, "the joiner has no room for a stream", func() bool {
-			return slices.ContainsFunc(joiner.Members.data.Streams.Sessions(), func(p stream.Progress) bool { return strings.Contains(p.Failure, "room") })
+			return slices.ContainsFunc(joiner.Members.Data.Streams.Sessions(), func(p stream.Progress) bool { return strings.Contains(p.Failure, "room") })
 		})
 		disk.SetCapacity(0)
 		harness.Await(t, "the join ends", func() bool { return len(entered) > 0 })
@@ -239,7 +239,7 @@ func TestAddressOfReplacedNode(t *testing.T) {
 		d.awaitDown(old)
 		d.replace = old.self.Internode
 		successor := d.resume(old, vfs.NewMem())
-		harness.Await(t, "the replacement is known", func() bool { return first.metadata().IsLost(old.self.ID) })
+		harness.Await(t, "the replacement is known", func() bool { return first.view.Metadata().IsLost(old.self.ID) })
 		d.kill(successor)
 		status, err := first.Reporter.Status("k")
 		ranges, failed := first.Reporter.Ranges("k")

@@ -13,9 +13,9 @@ func TestPagingStatesBesideEarlierRelease(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		nodes := openRing(t, 2)
 		harness.Await(t, "both take them", nodes[0].Gossiper.TakeCassandraPages)
-		nodes[1].peers.gossip.Set(gossip.PagingForms, "")
+		nodes[1].peers.Gossip.Set(gossip.PagingForms, "")
 		harness.Await(t, "the earlier release is noticed", func() bool { return !nodes[0].Gossiper.TakeCassandraPages() })
-		nodes[1].Gossiper.gossipStates()
+		nodes[1].Gossiper.GossipStates()
 		harness.Await(t, "both take them after the upgrade", nodes[0].Gossiper.TakeCassandraPages)
 	})
 }

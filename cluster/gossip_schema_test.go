@@ -17,20 +17,19 @@ func TestVersionBesideEarlierRelease(t *testing.T) {
 		agree := func(version schema.UUID) func() bool {
 			return func() bool {
 				return all(nodes[:2], func(n *Node) bool {
-					return len(n.Reporter.DescribeCluster().Schemas[version.String()]) == 3 && systemSource{n.Reporter}.Local().SchemaVersion == version
+					return len(n.Reporter.DescribeCluster().Schemas[version.String()]) == 3 && n.Reporter.SystemSource().Local().SchemaVersion == version
 				})
 			}
 		}
 		s, old := nodes[0].Schema(), nodes[2]
 		harness.Await(t, "all agree", agree(s.Version))
 		func() {
-			old.Gossiper.announcing.Lock()
-			defer old.Gossiper.announcing.Unlock()
-			old.peers.gossip.Set(gossip.SchemaDigest, "")
-			old.peers.gossip.Set(gossip.Schema, s.WholeVersion().String())
+			defer old.Gossiper.HoldSchemaVersion()()
+			old.peers.Gossip.Set(gossip.SchemaDigest, "")
+			old.peers.Gossip.Set(gossip.Schema, s.WholeVersion().String())
 			harness.Await(t, "the others follow the earlier release", agree(s.WholeVersion()))
 		}()
-		old.Gossiper.gossipSchema()
+		old.Gossiper.GossipSchema()
 		harness.Await(t, "all agree after the upgrade", agree(s.Version))
 	})
 }

@@ -22,28 +22,30 @@ func TestDeadJoiner(t *testing.T) {
 				first := g.add()
 				g.add()
 				g.add()
-				harness.Await(t, "the nodes see each other", func() bool { return len(first.livePeers()) == 2 })
+				harness.Await(t, "the nodes see each other", func() bool { return len(first.view.LivePeers()) == 2 })
 				table := testKeyspace(t, first, 3)
 				joiner := g.add()
 				ctx, cancel := context.WithCancel(t.Context())
 				entered := make(chan error)
 				go func() { entered <- joiner.Members.EnterRing(ctx) }()
 				harness.Await(t, "the phase begins", func() bool {
-					m := first.metadata().MoveOf(joiner.self.ID)
+					m := first.view.Metadata().MoveOf(joiner.self.ID)
 					return m != nil && m.Phase >= phase
 				})
 				cancel()
 				<-entered
 				g.kill(joiner)
 				if phase == metadata.Switched {
-					harness.Await(t, "the move ends", func() bool { return first.metadata().AtRest() })
+					harness.Await(t, "the move ends", func() bool { return first.view.Metadata().AtRest() })
 					return
 				}
 				harness.Await(t, "the wait is told", func() bool {
 					s, _ := first.Reporter.Status("")
 					return strings.Contains(strings.Join(s.Waits, ""), "nodetool removenode "+joiner.self.ID.String())
 				})
-				harness.Await(t, "the join is taken back", func() bool { return first.metadata().Node(joiner.self.ID) == nil && len(first.Reporter.waits()) == 0 })
+				harness.Await(t, "the join is taken back", func() bool {
+					return first.view.Metadata().Node(joiner.self.ID) == nil && len(first.Reporter.Waits()) == 0
+				})
 				for k := range 50 {
 					if err := write(t.Context(), first, table, keyOf(k), []byte{1}, cql.All); err != nil {
 						t.Fatal(err)

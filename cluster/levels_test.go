@@ -37,7 +37,7 @@ func TestAdmitReturnsLevel(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		n := openRing(t, 1)[0]
 		w := &watchedRoles{Writer: n.Backend()}
-		o := access.Options{Backend: w, Partitioner: n.Partitioner(), Datacenters: n.Datacenters}
+		o := access.Options{Backend: w, Partitioner: n.Partitioner(), Datacenters: n.view.Datacenters}
 		here, there := access.New(o), access.New(o)
 		run := func(texts ...string) {
 			t.Helper()

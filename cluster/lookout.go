@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/clock"
+	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
@@ -25,7 +26,7 @@ func Lookout(o *Options, p *PeerOptions) error {
 			}
 		},
 	})
-	m.Start(clock.NewUUIDs(clock.New(clock.Options{}), newRandom()).Next(), p.Listener)
+	m.Start(clock.NewUUIDs(clock.New(clock.Options{}), loop.NewRandom()).Next(), p.Listener)
 	select {
 	case from := <-callers:
 		return errors.Join(fmt.Errorf("this node has an empty folder and no seeds, but cluster %q looks for a member at its address. If that "+

@@ -27,12 +27,12 @@ import (
 
 // upgraded shows the metadata as an older version has left them, until the node has made its first report.
 type upgraded struct {
-	debtCluster
+	handover.Cluster
 	reported bool
 }
 
 func (u *upgraded) State() (*metadata.State, <-chan struct{}) {
-	s, changed := u.debtCluster.State()
+	s, changed := u.Cluster.State()
 	if !u.reported {
 		s = new(*s)
 		s.HandOvers = metadata.HandOvers{}
@@ -42,12 +42,12 @@ func (u *upgraded) State() (*metadata.State, <-chan struct{}) {
 
 func (u *upgraded) Report(ctx context.Context, r *metadata.DebtReport) error {
 	u.reported = true
-	return u.debtCluster.Report(ctx, r)
+	return u.Cluster.Report(ctx, r)
 }
 
 func auditAsUpgraded(ctx context.Context, n *Node) error {
 	return handover.New(handover.Options{
-		Cluster: &upgraded{debtCluster: debtCluster{n.core}}, Self: n.self, Partitioner: n.opts.Partitioner, Engine: n.engine, Now: time.Now,
+		Cluster: &upgraded{Cluster: n.Members.DebtCluster()}, Self: n.self, Partitioner: n.opts.Partitioner, Engine: n.engine, Now: time.Now,
 	}).Audit(ctx)
 }
 
@@ -66,7 +66,7 @@ func TestRegainedRangeHidesDoubtfulRows(t *testing.T) {
 			want = append(want, valueAt(t, n, d.table, keyOf(k), cql.One))
 		}
 		d.must(auditAsUpgraded(t.Context(), n), replicate(t, n, 3))
-		for ; !n.metadata().AtRest() && len(want) < 10*keys; want = append(want, 2) {
+		for ; !n.view.Metadata().AtRest() && len(want) < 10*keys; want = append(want, 2) {
 			d.must(write(t.Context(), n, d.table, keyOf(len(want)), []byte{7: 2}, cql.All))
 			time.Sleep(50 * time.Millisecond)
 		}
@@ -74,7 +74,7 @@ func TestRegainedRangeHidesDoubtfulRows(t *testing.T) {
 			d.expect(k, k+1, v, d.nodes...)
 		}
 		d.expectSnapshot(n, "owed-")
-		if s := n.metadata(); !s.AtRest() || len(s.Debts) > 0 {
+		if s := n.view.Metadata(); !s.AtRest() || len(s.Debts) > 0 {
 			t.Errorf("the moves %v and the debts %v are left", s.Moves, s.Debts)
 		}
 	})
@@ -140,7 +140,7 @@ func TestDeliverySurvivesPowerCut(t *testing.T) {
 		d.put(0, manyKeys, 1, d.nodes...)
 		d.must(replicate(t, n, 1))
 		owner = d.resume(owner, disk)
-		d.must(n.awaitMetadata(t.Context(), func(s *metadata.State) bool { return !s.Debts.Any("k", metadata.Owed) }))
+		d.must(n.view.AwaitMetadata(t.Context(), func(s *metadata.State) bool { return !s.Debts.Any("k", metadata.Owed) }))
 		d.resume(owner, d.kill(owner))
 		d.awaitUp()
 		for k := range manyKeys {
@@ -164,8 +164,8 @@ func TestHintsOutliveTheirNode(t *testing.T) {
 		for k := range keys {
 			d.must(write(t.Context(), n, d.table, keyOf(k), []byte{7: 1}, cql.Any))
 		}
-		d.must(errorOf(n.Members.RemoveNode(t.Context(), uuidText(dead.self.ID))))
-		harness.Await(t, "the hints are gone", func() bool { return len(n.Hints.pendingByHost()) == 0 })
+		d.must(errorOf(n.Members.RemoveNode(t.Context(), dead.self.ID.String())))
+		harness.Await(t, "the hints are gone", func() bool { return len(n.Hints.PendingByHost()) == 0 })
 		for k := range keys {
 			if valueAt(t, n, d.table, keyOf(k), cql.One) != 1 {
 				t.Fatalf("key %d is lost", k)
@@ -191,7 +191,7 @@ func TestExpiredHintsAreSetAside(t *testing.T) {
 			n = s.resume(n, s.stop(n))
 			s.resume(other, disk)
 			s.awaitUp()
-			harness.Await(t, "the hints are gone", func() bool { return len(n.Hints.pendingByHost()) == 0 })
+			harness.Await(t, "the hints are gone", func() bool { return len(n.Hints.PendingByHost()) == 0 })
 			var served, aside int64
 			for k := range fewKeys {
 				served += valueAt(t, n, s.table, keyOf(k), cql.All)
@@ -228,7 +228,7 @@ func TestForcedMoveHidesDoubtfulRows(t *testing.T) {
 		for k := range keys {
 			want = append(want, valueAt(t, n, s.table, keyOf(k), cql.All))
 		}
-		s.must(n.Refills.takeOver(), auditAsUpgraded(t.Context(), n))
+		s.must(n.Refills.TakeOver(), auditAsUpgraded(t.Context(), n))
 		full.Store(true)
 		s.kill(dead)
 		s.awaitDown(dead)
@@ -245,8 +245,8 @@ func TestForcedMoveHidesDoubtfulRows(t *testing.T) {
 		for k, v := range want {
 			s.expect(k, k+1, v, s.nodes...)
 		}
-		if s.expectSnapshot(n, "refilled-"); len(n.metadata().Debts) > 0 || n.gaps.Any() {
-			t.Errorf("the debts %v or gaps are left", n.metadata().Debts)
+		if s.expectSnapshot(n, "refilled-"); len(n.view.Metadata().Debts) > 0 || n.gaps.Any() {
+			t.Errorf("the debts %v or gaps are left", n.view.Metadata().Debts)
 		}
 	})
 }
@@ -259,7 +259,7 @@ func TestDamagedHolderDeliversNothing(t *testing.T) {
 		holder, owner, k := m.nodes[2], m.nodes[1], 0
 		one, err := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": "1"})
 		m.must(err)
-		for p := ring.NewPlacement(holder.metadata().Topology, one, holder.self); !ring.Has(p.Replicas(token.Murmur3{}.Token(keyOf(k))), owner.self.ID); {
+		for p := ring.NewPlacement(holder.view.Metadata().Topology, one, holder.self); !ring.Has(p.Replicas(token.Murmur3{}.Token(keyOf(k))), owner.self.ID); {
 			k++
 		}
 		tombstone := m.lastTombstone(k)
@@ -272,8 +272,8 @@ func TestDamagedHolderDeliversNothing(t *testing.T) {
 		m.verify(holder)
 		owner = m.resume(owner, down)
 		time.Sleep(time.Minute)
-		if m.expect(k, k+1, 0, owner); len(owner.metadata().Held(holder.self.ID, "k", metadata.Doubtful)) == 0 {
-			t.Errorf("no debt is doubtful: %v", owner.metadata().Debts)
+		if m.expect(k, k+1, 0, owner); len(owner.view.Metadata().Held(holder.self.ID, "k", metadata.Doubtful)) == 0 {
+			t.Errorf("no debt is doubtful: %v", owner.view.Metadata().Debts)
 		}
 	})
 }
@@ -285,8 +285,8 @@ func TestRemovalIsNoDecommission(t *testing.T) {
 		s := newSkewed(t, nil, 1, 0, 0, 0)
 		n, leaver, ended := s.nodes[0], s.nodes[2], make(chan error, 1)
 		go func() { ended <- errorOf(leaver.Members.Decommission(t.Context(), true)) }()
-		s.must(n.awaitMetadata(t.Context(), func(m *metadata.State) bool { return m.MoveOf(leaver.self.ID) != nil }))
-		s.must(errorOf(n.Members.removeDead(t.Context(), leaver.self.ID, true)))
+		s.must(n.view.AwaitMetadata(t.Context(), func(m *metadata.State) bool { return m.MoveOf(leaver.self.ID) != nil }))
+		s.must(errorOf(n.Members.RemoveDead(t.Context(), leaver.self.ID, true)))
 		if err := <-ended; err == nil || !strings.Contains(err.Error(), "do not delete it") || leaver.Reporter.View().StreamedOut {
 			t.Errorf("the decommission ends with the error %v", err)
 		}
@@ -300,10 +300,10 @@ func TestCleanupOnRemovedNode(t *testing.T) {
 		s := newSkewed(t, nil, 1, 0, 0)
 		n, tables := s.nodes[0], []*schema.Table{s.table}
 		s.put(0, fewKeys, 1, n)
-		s.must(errorOf(s.nodes[1].Members.removeDead(t.Context(), n.self.ID, true)))
-		s.must(n.awaitMetadata(t.Context(), func(m *metadata.State) bool { return m.IsOut(n.self.ID) }))
-		s.must(n.Members.data.Clean(t.Context(), tables, 0))
-		if removed := n.Members.data.Foreign(s.table); len(removed) > 0 || n.engine.MaxTimestamp(s.table.ID) == row.NoTimestamp {
+		s.must(errorOf(s.nodes[1].Members.RemoveDead(t.Context(), n.self.ID, true)))
+		s.must(n.view.AwaitMetadata(t.Context(), func(m *metadata.State) bool { return m.IsOut(n.self.ID) }))
+		s.must(n.Members.Data.Clean(t.Context(), tables, 0))
+		if removed := n.Members.Data.Foreign(s.table); len(removed) > 0 || n.engine.MaxTimestamp(s.table.ID) == row.NoTimestamp {
 			t.Errorf("the cleanup removes the ranges %v", removed)
 		}
 	})
@@ -370,9 +370,9 @@ func TestCleanupBesideDeadReplica(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		s.kill(dead)
 		s.awaitDown(dead)
-		go func() { removed <- errorOf(n.Members.RemoveNode(t.Context(), uuidText(dead.self.ID))) }()
-		s.must(n.awaitMetadata(t.Context(), func(m *metadata.State) bool { return m.IsLost(dead.self.ID) }))
-		s.must(n.Members.data.Clean(t.Context(), []*schema.Table{s.table}, 0), <-removed)
+		go func() { removed <- errorOf(n.Members.RemoveNode(t.Context(), dead.self.ID.String())) }()
+		s.must(n.view.AwaitMetadata(t.Context(), func(m *metadata.State) bool { return m.IsLost(dead.self.ID) }))
+		s.must(n.Members.Data.Clean(t.Context(), []*schema.Table{s.table}, 0), <-removed)
 		if list, err := n.Tables.ListSnapshots(); err != nil || len(list) != 1 {
 			t.Errorf("the snapshots are %v: %v", list, err)
 		}

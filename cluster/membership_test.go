@@ -42,7 +42,7 @@ func keyOf(k int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(k)) 
 // begin starts clients and returns a function that stops them.
 func (g *growing) begin(copies int) (m *moving, end func()) {
 	harness.Await(g.t, "the first nodes see each other", func() bool {
-		return all(g.nodes, func(n *Node) bool { return len(n.livePeers()) == len(g.nodes)-1 })
+		return all(g.nodes, func(n *Node) bool { return len(n.view.LivePeers()) == len(g.nodes)-1 })
 	})
 	m = &moving{growing: g, table: testKeyspace(g.t, g.nodes[0], copies)}
 	ctx, cancel := context.WithCancel(g.t.Context())
@@ -81,7 +81,7 @@ func (m *moving) check() {
 	for k := range movingKeys {
 		want := m.last[k].Load()
 		got := valueAt(t, m.any(), m.table, keyOf(k), cql.Quorum)
-		replicas := m.nodes[0].state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k)))
+		replicas := m.nodes[0].view.State().Placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k)))
 		var strange []string
 		for _, n := range m.nodes {
 			if !slices.ContainsFunc(replicas, func(r *ring.Node) bool { return r.ID == n.self.ID }) && localValue(t, n, m.table, keyOf(k)) != 0 {
@@ -197,13 +197,15 @@ func TestRemoveDead(t *testing.T) {
 		failed := m.failed.Load()
 		dead := g.any()
 		g.kill(dead)
-		harness.Await(t, "the others miss it", func() bool { return all(g.nodes, func(n *Node) bool { return len(n.livePeers()) == len(g.nodes)-1 }) })
-		if _, err := g.any().Members.RemoveNode(t.Context(), uuidText(dead.self.ID)); err != nil {
+		harness.Await(t, "the others miss it", func() bool {
+			return all(g.nodes, func(n *Node) bool { return len(n.view.LivePeers()) == len(g.nodes)-1 })
+		})
+		if _, err := g.any().Members.RemoveNode(t.Context(), dead.self.ID.String()); err != nil {
 			t.Fatal(err)
 		}
 		m.check()
 		for k := range movingKeys { // three copies again, so that any one is enough
-			for _, x := range g.nodes[0].state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))) {
+			for _, x := range g.nodes[0].view.State().Placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))) {
 				i := slices.IndexFunc(g.nodes, func(n *Node) bool { return n.self.ID == x.ID })
 				if i < 0 {
 					t.Fatalf("%v has partitions and is no node", x.Internode)
@@ -272,10 +274,10 @@ func TestRemovedUnawares(t *testing.T) {
 		d.remove(n)
 		d.machines[n.self.Internode].faultnet.Pull()
 		d.awaitUp()
-		d.must(errorOf(d.nodes[0].Members.RemoveNode(t.Context(), uuidText(n.self.ID))))
+		d.must(errorOf(d.nodes[0].Members.RemoveNode(t.Context(), n.self.ID.String())))
 		time.Sleep(3 * time.Second) // the leader stops sending it the log
 		d.machines[n.self.Internode].faultnet.Plug()
-		harness.Await(t, "it has noticed", func() bool { return n.Members.mode() == "DECOMMISSIONED" })
+		harness.Await(t, "it has noticed", func() bool { return n.Members.Mode() == "DECOMMISSIONED" })
 		if _ = write(t.Context(), n, d.table, keyOf(1), []byte{7: 1}, cql.One); localValue(t, n, d.table, keyOf(1)) != 0 {
 			t.Error("it still takes writes")
 		}

@@ -7,8 +7,12 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/feed"
+	"github.com/helenusdb/helenus/cluster/internal/localdata"
+	"github.com/helenusdb/helenus/cluster/internal/part/lostrows"
+	"github.com/helenusdb/helenus/cluster/internal/part/tableops"
+	"github.com/helenusdb/helenus/cluster/internal/part/truncation"
+	"github.com/helenusdb/helenus/cluster/internal/part/viewbuild"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
-	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -30,169 +34,178 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if n.opts.Dir != "" {
 		last, _ = manifest.LastRun(n.opts.FS, n.opts.Dir) // storage.Open reports the error
 	}
-	engine, stats, err := n.openStorage(snapshot, last)
+	stats, err := n.openStorage(snapshot, last)
 	if err != nil {
 		return err
 	}
-	local, err := n.connect(engine)
-	if err != nil {
-		return errors.Join(err, engine.Close())
+	if err := n.connect(); err != nil {
+		return errors.Join(err, n.engine.Close())
 	}
-	if err := n.install(engine, local, last); err != nil {
+	if err := n.install(last); err != nil {
 		return err
 	}
 	if (last != nil || stats.Tables > 0) && !n.clock.KeepsMarks() {
-		err = n.Refills.takeOver()
+		err = n.Refills.TakeOver()
 	}
 	if err != nil { // a full disk must not stop the start: the marks then hold in memory, and the next start tries again
 		n.opts.Log.Warn("Cannot record what an earlier version may have purged", slog.Any("reason", err))
 	} else {
 		n.clock.SetKeepsMarks()
 	}
-	return n.startWork(engine, &stats)
+	return n.startWork(&stats)
 }
 
 // openStorage opens the storage engine and replays its commit log. The parameter "last" describes the node's previous run, or is nil.
-func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *storage.Engine, stats storage.Stats, err error) {
+func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats storage.Stats, err error) {
 	o := n.opts.Storage
 	o.Scheduler = n.scheduler
 	o.Partitioner, o.FS, o.Folder, o.HostID, o.Log = n.opts.Partitioner, n.opts.FS, n.folder, &n.self.ID, n.opts.Log
-	o.Compaction.PurgeLimit, o.Compaction.Bootstrapping = n.Repairs.purgeLimit, n.Joining
+	o.Compaction.PurgeLimit, o.Compaction.Bootstrapping = n.retention.PurgeLimit, n.view.Joining
 	o.Compaction.Now, o.Compaction.Latest = n.clock.Earliest, n.clock.Latest
 	o.Compaction.Horizon = func() time.Time { return n.clock.Trusted().Add(clocksDiffer) }
-	o.Generation, o.Tuning, o.Essential = n.metadata().Generation, n.settings, eventsID
-	o.Compaction.ExpiryLimit = func(t *schema.Table) int64 { return feed.ExpiryLimit(n.metadata(), n.self.ID, t) }
-	o.Feeds.Feeds, o.Feeds.Epoch = feed.Queues(n.metadata(), n.self), n.metadata().Epoch
+	o.Generation, o.Tuning, o.Essential = n.view.Metadata().Generation, n.settings, localdata.EventsID
+	o.Compaction.ExpiryLimit = func(t *schema.Table) int64 { return feed.ExpiryLimit(n.view.Metadata(), n.self.ID, t) }
+	o.Feeds.Feeds, o.Feeds.Epoch = feed.Queues(n.view.Metadata(), n.self), n.view.Metadata().Epoch
 	if n.folder != nil {
 		if err := n.markExternalFolders(); err != nil {
-			return nil, stats, err
+			return stats, err
 		}
 		if err := n.disks.list(n.folder); err != nil {
-			return nil, stats, err
+			return stats, err
 		}
 	}
 	if err := n.watchLosses(&o); err != nil {
-		return nil, stats, err
+		return stats, err
 	}
-	engine, err := storage.Open(n.opts.Dir, o)
-	if err != nil {
-		return nil, stats, err
+	if n.engine, err = storage.Open(n.opts.Dir, o); err != nil {
+		return stats, err
 	}
 	n.events = &tableevents.Log{
-		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
+		Engine: n.engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
 		Exists: func(id schema.UUID) bool { return n.Schema().ByID.Has(id) },
 	}
-	n.Repairs.pins.Save = n.events.SavePins
-	engine.SetHooks(n.engineHooks(engine))
-	if stats, err = n.replay(engine, last); err == nil {
+	n.store = localdata.New(localdata.Options{
+		Cluster: n.view, Meta: n.meta, Clock: n.clock, Engine: n.engine,
+	})
+	n.viewRecords = viewbuild.NewRecords(viewbuild.RecordsOptions{
+		Cluster: n.view, Clock: n.clock, Engine: n.engine,
+		Log: n.opts.Log, Partitioner: n.opts.Partitioner,
+	})
+	n.retention.SavePinsIn(n.events)
+	n.engine.SetHooks(n.engineHooks())
+	if stats, err = n.replay(last); err == nil {
 		err = n.disks.rememberStandIns()
 	}
 	if err == nil && (o.Restored || len(stats.Replaced)+len(stats.Overwritten) > 0) {
-		err = n.Repairs.noteRestored(engine.Tables())
+		err = n.retention.NoteRestored(n.events, n.engine.Tables())
 	}
 	if err == nil && (o.Restored || len(stats.Overwritten) > 0) {
 		err = n.gaps.Spare()
 	}
 	if err != nil {
-		return nil, stats, errors.Join(err, engine.Close())
+		return stats, errors.Join(err, n.engine.Close())
 	}
 	if n.gaps.Outdated() { // the notices of an older copy lack the writes that the node has taken since
-		if err := engine.Notices().OrderAll(notice.Lost); err != nil {
-			return nil, stats, errors.Join(err, engine.Close())
+		if err := n.engine.Notices().OrderAll(notice.Lost); err != nil {
+			return stats, errors.Join(err, n.engine.Close())
 		}
 	}
 	n.logReplay(&stats)
 	if stats.Records > 0 {
 		n.opts.Log.Info("Replayed the commit log", slog.Int("segments", stats.Segments), slog.Int("mutations", stats.Mutations),
 			slog.Int("flushed", stats.Truncated), slog.Int("unknown_table", stats.Unknown), slog.Int("torn_bytes", stats.TornBytes),
-			slog.Int64("took_ms", time.Since(n.started).Milliseconds()))
+			slog.Int64("took_ms", time.Since(n.life.Started()).Milliseconds()))
 	}
-	return engine, stats, nil
+	return stats, nil
 }
 
-func (n *Node) engineHooks(engine *storage.Engine) storage.Hooks {
-	hooks := n.Tables.engineHooks(engine)
-	hooks.Purging = n.Refills.purging
-	hooks.Pin, hooks.Delayed = n.Repairs.pin, n.Repairs.delayed
+func (n *Node) engineHooks() storage.Hooks {
+	hooks := tableops.EngineHooks(tableops.HooksOptions{
+		Cluster: n.view, Engine: n.engine, Store: n.store, Gaps: n.gaps, Events: n.events, Settings: n.settings,
+		Salvager: n.salvager, ViewRecords: n.viewRecords,
+		Mounted: n.disks.mounted,
+		Log:     n.opts.Log, Snapshots: n.opts.Snapshots,
+	})
+	hooks.Purging = func(t *schema.Table, timestamp int64) error {
+		return lostrows.NotePurge(n.life, n.events, t, timestamp)
+	}
+	hooks.Pin, hooks.Delayed = n.retention.Pin, n.retention.Delayed
 	return hooks
 }
 
-// install hands the engine to the node's parts, and applies the changes of the metadata that have come since the start.
-func (n *Node) install(engine *storage.Engine, local *replica.Replica, last *manifest.Run) (err error) {
+// install creates the node's remaining parts, and applies the changes of the metadata that have come since the start.
+func (n *Node) install(last *manifest.Run) (err error) {
 	n.following.Lock()
-	n.engine, n.replica = engine, local
-	n.transactions.assemble()
-	n.Feeds.start()
-	n.Members.debts = n.Members.newDebtKeeper()
-	n.Members.data, n.Refills.filler = n.Members.newMoverData(n.Refills.checkNoGaps), n.Refills.newFiller(n.Repairs.refilled)
-	n.Refills.closeRegained(n.metadata())
-	n.opened.Store(engine)
+	n.assembleParts()
+	n.Feeds.Start()
+	n.Refills.CloseRegained(n.view.Metadata())
+	n.stage.enter(stageAssembled)
 	err = n.loadSystemTables()
 	n.following.Unlock()
 	if err != nil {
 		return err
 	}
-	n.Views.buildViews(n.Schema())
+	n.Views.BuildViews(n.Schema())
 	n.meta.Reapply() // catch up with changes made during the start
 	n.following.Lock()
-	err, n.earlyDrops = n.Truncator.catchUpDrops(n.earlyDrops, last), nil
+	err, n.earlyDrops = n.Truncator.CatchUpDrops(n.earlyDrops, last), nil
 	n.following.Unlock()
 	if err != nil {
 		return err
 	}
 	n.following.Lock()
-	n.loaded.Store(true)
-	n.transactions.follow(nil)
+	n.stage.enter(stageLoaded)
+	n.transactions.Follow(nil)
 	n.following.Unlock()
 	return nil
 }
 
 // startWork lets the node answer its peers, and starts its background work.
-func (n *Node) startWork(engine *storage.Engine, stats *storage.Stats) error {
-	n.Repairs.lowerRepairs()
+func (n *Node) startWork(stats *storage.Stats) error {
+	n.Repairs.LowerRepairs()
 	if n.peers != nil {
 		n.serve()
 		if !n.opts.Peers.NoSchedule {
-			if err := n.Repairs.openSchedule(); err != nil {
+			if err := n.Repairs.OpenSchedule(); err != nil {
 				return err
 			}
 		}
 	}
-	n.Hints.bindSettings()
-	n.Settings.bind(n.Members.data.Streams)
+	n.Hints.BindSettings()
+	n.Settings.bind(n.Members.Data.Streams)
 	for _, t := range stats.ToRefresh {
-		n.Tables.refreshAtStart(t)
+		n.Tables.RefreshAtStart(t)
 	}
-	if n.Refills.startRefills(); n.peers != nil {
-		n.background.Go(n.Members.settleDebts)
-		n.background.Go(n.Tables.dropAllForeign)
-		n.background.Go(n.Tables.imports.run)
+	if n.Refills.StartRefills(); n.peers != nil {
+		n.life.Go(n.Members.SettleDebts)
+		n.life.Go(n.Tables.DropAllForeign)
+		n.life.Go(n.importRepairs.Run)
 	}
 	if n.opts.Dir != "" {
 		n.disks.reserve.Fill()
-		n.background.Go(n.Tables.expireSnapshots)
-		n.background.Go(func() { n.clock.Keep(n.life, n.opts.FS, n.opts.Dir, n.opts.Log) })
-		n.background.Go(func() { n.disks.dropLostSSTables(n.life, engine) })
+		n.life.Go(n.Tables.ExpireSnapshots)
+		n.life.Go(func() { n.clock.Keep(n.life, n.opts.FS, n.opts.Dir, n.opts.Log) })
+		n.life.Go(func() { n.disks.dropLostSSTables(n.life, n.engine) })
 	}
 	return nil
 }
 
 // replay replays the engine's commit log with the node's schema. The parameter "last" describes the node's previous run, or is nil.
-func (n *Node) replay(engine *storage.Engine, last *manifest.Run) (storage.Stats, error) {
-	s := n.metadata()
+func (n *Node) replay(last *manifest.Run) (storage.Stats, error) {
+	s := n.view.Metadata()
 	if last == nil || last.Generation != s.Generation {
-		return engine.Replay(s.Schema)
+		return n.engine.Replay(s.Schema)
 	}
 	first := s.Schema
-	if remade := remadeSince(s, last.Epoch, last.Had); len(remade) > 0 {
-		first = without(first, remade, last.Epoch)
+	if remade := truncation.RemadeSince(s, last.Epoch, last.Had); len(remade) > 0 {
+		first = truncation.Without(first, remade, last.Epoch)
 	}
-	stats, err := engine.Replay(first)
+	stats, err := n.engine.Replay(first)
 	if err == nil {
-		n.Views.forgetViews(engine, s, last.Epoch)
+		n.viewRecords.VoidReused(s, last.Epoch, func(schema.UUID) {}) // no build runs yet
 	}
 	if err == nil && first != s.Schema {
-		engine.SetSchema(s.Schema)
+		n.engine.SetSchema(s.Schema)
 	}
 	return stats, err
 }
@@ -202,11 +215,11 @@ func (n *Node) replay(engine *storage.Engine, last *manifest.Run) (storage.Stats
 // possibly incomplete.
 func (n *Node) watchLosses(o *storage.Options) error {
 	if o.Damaged == nil { // if the callback is set, disk_failure_policy stops the node
-		o.Damaged = n.Refills.salvager.damaged
+		o.Damaged = n.salvager.Damaged
 	}
 	o.LogLost = func() error { return n.gaps.LoseAll(refill.LostLog, n.lastRan) }
 	o.Compaction.Obsolete = func(t *schema.Table) func([]byte, *row.Row) bool {
-		if t.ID != paxosID || n.opened.Load() == nil {
+		if t.ID != localdata.PaxosID || !n.stage.reached(stageAssembled) {
 			return nil
 		}
 		return n.replica.Obsolete
@@ -221,13 +234,13 @@ func (n *Node) watchLosses(o *storage.Options) error {
 func (n *Node) loadSystemTables() error {
 	// The timestamps in these tables come from the node's own counter, so the counter must be advanced past them. The clock's state file
 	// is not enough: snapshots do not include it, and it may be lost.
-	n.clock.Pass(max(n.engine.MaxTimestamp(paxosID), n.engine.MaxTimestamp(schema.TableID("system", "batches"))))
-	load := func() error { return errors.Join(n.Views.loadViews(), n.Repairs.load()) }
+	n.clock.Pass(max(n.engine.MaxTimestamp(localdata.PaxosID), n.engine.MaxTimestamp(schema.TableID("system", "batches"))))
+	load := func() error { return errors.Join(n.Views.LoadViews(), n.Repairs.Load()) }
 	for err := load(); err != nil; err = load() {
 		if !slices.ContainsFunc(n.engine.Damaged(), func(t *schema.Table) bool { return t.Keyspace == "system" }) {
 			return err
 		}
-		if failed := n.Refills.salvager.salvage(n.life, n.engine); failed != nil {
+		if failed := n.salvager.Salvage(n.life, n.engine); failed != nil {
 			return errors.Join(err, failed)
 		}
 	}

@@ -1,21 +1,24 @@
 package cluster
 
 import (
-	crand "crypto/rand"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net/netip"
 	"path"
 	"slices"
+	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/clock"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
+	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -37,8 +40,8 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 		FS: o.FS, Path: path.Join(o.Dir, metadataName), Folder: n.folder, Base: schema.NewSnapshot(system.Keyspaces()...), Self: r, Applied: n.applied,
 		HasData: n.hasData, HasRows: n.hasRows, ChecksLogins: o.ChecksLogins, NoPeers: o.Peers == nil, Wall: n.clock.Wall, Log: o.Log,
 		Writes: func() uint64 {
-			if e := n.opened.Load(); e != nil {
-				return e.Writes()
+			if n.stage.reached(stageAssembled) {
+				return n.engine.Writes()
 			}
 			return 0
 		},
@@ -48,7 +51,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 		m.StableName, m.StayInDefaultRack, m.Rejoins = p.StableName, p.StayInDefaultRack, p.Rejoins
 		m.SeedsByName, m.NamedSeeds = p.SeedsByName, p.NamedSeeds
 		m.Up, m.Halt = n.net.Alive, func(err error) {
-			n.expelled.Store(true)
+			n.life.Expel()
 			if !n.disks.dying.Swap(true) {
 				n.disks.halts <- Halt{Err: err, Die: true}
 			}
@@ -118,7 +121,7 @@ func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 		return fmt.Errorf("cannot change the number of tokens from %d to %d", len(known.Tokens), o.NumTokens)
 	}
 	// The tokens are compared only if the cluster has never had a move, because nodetool move changes tokens.
-	if saved := tokenTexts(o.Partitioner, known); len(o.InitialTokens) > 0 && s.LastMove == 0 {
+	if saved := ringview.TokenTexts(o.Partitioner, known); len(o.InitialTokens) > 0 && s.LastMove == 0 {
 		given := slices.Clone(o.InitialTokens)
 		slices.Sort(given)
 		slices.Sort(saved)
@@ -129,14 +132,62 @@ func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 	return nil
 }
 
-// tokenTexts returns the tokens of a node as system.local shows them.
-func tokenTexts(p token.Partitioner, x *ring.Node) []string {
-	return sliceutil.Map(x.Tokens, func(t token.Token) string { return p.Format(t) })
+// Fits returns the error with which a start would refuse the given options, because the node's data were created with other ones.
+func (n *Node) Fits(o *Options) error {
+	s := n.view.Metadata()
+	return o.fits(s, s.Node(n.self.ID))
 }
 
-// newRandom returns a generator seeded by the operating system.
-func newRandom() *rand.Rand {
-	var seed [32]byte
-	_, _ = crand.Read(seed[:]) // never fails
-	return rand.New(rand.NewChaCha8(seed))
+// openClock creates the node's clock, using the clock state that the previous run has saved in the data folder. It returns the time at
+// which the node last ran.
+func (n *Node) openClock() (lastRan time.Time) {
+	o := clock.Options{Wall: n.opts.Wall, Member: n.opts.Peers != nil}
+	if n.opts.Dir != "" {
+		var err error
+		if o.Past, err = clock.ReadPast(n.opts.FS, n.opts.Dir); err != nil && !crypt.IsKeyError(err) { // a missing key ends the start
+			n.opts.Log.Warn("The time of the last run is lost, so a clock that is behind it goes unnoticed", slog.Any("reason", err))
+		}
+	}
+	n.clock = clock.New(o)
+	return time.UnixMicro(o.Past.Own)
+}
+
+// noteOldCopy handles a node that was started from an outdated copy of its data folder. If the metadata service has detected such a start,
+// noteOldCopy marks all of the node's data as possibly incomplete.
+func (n *Node) noteOldCopy() error {
+	if !n.meta.Lost() {
+		return nil
+	}
+	if err := n.gaps.LoseAll(refill.OldCopy, n.lastRan); err != nil {
+		return err
+	}
+	if n.stage.reached(stageAssembled) {
+		if err := n.engine.Notices().OrderAll(notice.Lost); err != nil {
+			return err
+		}
+	}
+	return n.meta.Recouped()
+}
+
+// hasData reports whether a joining node must copy data from the other nodes. That is necessary if the cluster has roles or any user
+// table. An empty table counts too, because clients can write to it at any moment.
+func (n *Node) hasData(s *schema.Snapshot) bool {
+	assembled := n.stage.reached(stageAssembled)
+	for _, t := range s.ByID.All() {
+		if !t.Virtual && !schema.IsSystem(t.Keyspace) || t.Keyspace == "system_auth" && assembled && n.engine.Holds(t.ID) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasRows reports whether a user's table has rows on this node. While the storage engine is not open, each such table may have some.
+func (n *Node) hasRows(s *schema.Snapshot) bool {
+	assembled := n.stage.reached(stageAssembled)
+	for _, t := range s.ByID.All() {
+		if !t.Virtual && !schema.IsSystem(t.Keyspace) && (!assembled || n.engine.Holds(t.ID)) {
+			return true
+		}
+	}
+	return false
 }

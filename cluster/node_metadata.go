@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/helenusdb/helenus/cluster/internal/part/membership"
+	"github.com/helenusdb/helenus/cluster/internal/part/truncation"
+	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -14,68 +17,62 @@ import (
 func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	n.following.Lock()
 	defer n.following.Unlock()
-	if n.engine == nil {
-		n.earlyDrops = append(n.earlyDrops, dropsBetween(before, next)...)
+	if !n.stage.reached(stageAssembled) {
+		n.earlyDrops = append(n.earlyDrops, truncation.DropsBetween(before, next)...)
 		return // the node is starting and reads the state itself
 	}
 	// A different state with the same epoch is still applied, because a node's address may have changed.
-	if now := n.metadata(); next.Precedes(now) || next == now {
+	if now := n.view.Metadata(); next.Precedes(now) || next == now {
 		return
 	}
-	drops := dropsBetween(before, next)
+	drops := truncation.DropsBetween(before, next)
 	gone := make([]schema.UUID, len(drops))
 	for i, d := range drops {
 		gone[i] = d.Table
 	}
 	defer n.disks.lendReserve(gone...)()
-	n.Truncator.noteDrops(drops)
-	old := n.state.Load().snapshot
+	n.Truncator.NoteDrops(drops)
+	old := n.view.State().Snapshot
 	// State changes of nodes are logged only when this function returns. Whoever sees such a log line can then rely on nodetool status
 	// showing the same state.
-	defer logStates(n.opts.Log, n.opts.Partitioner, n.metadata(), next)
+	defer membership.LogStates(n.opts.Log, n.opts.Partitioner, n.view.Metadata(), next)
 	if old != next.Schema {
-		if remade := remadeSince(next, old.Epoch, old.ByID.Has); len(remade) > 0 && next.Generation == n.metadata().Generation {
-			n.engine.SetSchema(without(old, remade, old.Epoch))
+		if remade := truncation.RemadeSince(next, old.Epoch, old.ByID.Has); len(remade) > 0 && next.Generation == n.view.Metadata().Generation {
+			n.engine.SetSchema(truncation.Without(old, remade, old.Epoch))
 		}
-		n.Views.forgetViews(n.engine, next, old.Epoch)
+		n.Views.ForgetViews(next, old.Epoch)
 		n.engine.SetGeneration(next.Generation)
 		// The engine gets the new schema before the schema is published, because any request that sees the new schema must find its tables
 		// in the engine.
 		n.engine.SetSchema(next.Schema)
-		n.Repairs.followGrace(old, next.Schema)
+		n.retention.FollowGrace(old, next.Schema)
 	}
 	for _, d := range drops {
-		if next.Schema.ByID.At(d.Table) == nil || next.Generation == n.metadata().Generation {
+		if next.Schema.ByID.At(d.Table) == nil || next.Generation == n.view.Metadata().Generation {
 			continue
 		}
 		if err := n.engine.Truncate(d.Table, nil); err != nil {
 			n.opts.Log.Error("The rows of a dropped table may come back in its successor: truncate that", slog.Any("reason", err))
 		}
 	}
-	n.Feeds.follow(next)
-	n.Refills.closeRegained(next)
-	if err := n.publish(next); err != nil {
+	n.Feeds.Follow(next)
+	n.Refills.CloseRegained(next)
+	if err := n.view.Publish(next); err != nil {
 		n.opts.Log.Error("The cluster's metadata cannot be followed: " + err.Error())
 		return
 	}
-	n.Truncator.noteGone(drops)
-	n.transactions.follow(old)
-	if n.loaded.Load() {
-		n.Feeds.look()
+	n.Truncator.NoteGone(drops)
+	if n.stage.reached(stageLoaded) {
+		n.transactions.Follow(old)
+		n.Feeds.Look()
 	}
-	n.Schemas.buildIndexes(old, next.Schema)
-	n.Views.buildViews(next.Schema)
-	n.Gossiper.gossipSchema()
+	n.Schemas.BuildIndexes(old, next.Schema)
+	n.Views.BuildViews(next.Schema)
+	n.Gossiper.GossipSchema()
 	n.forgetTables(gone, next.Schema)
-	n.Clients.checkNodeEvents()
-	if m := n.Members.moves.Load(); m != nil {
-		m.loop.Post(m.Look)
-	}
-	if x := n.Repairs.schedule.Load(); x != nil && old != next.Schema && next.AtRest() {
-		x.loop.Post(x.lookSoon)
-	} else if x != nil {
-		x.loop.Post(x.Look)
-	}
+	n.Clients.CheckNodeEvents()
+	n.Members.Look()
+	n.Repairs.Look(old != next.Schema && next.AtRest())
 	for _, e := range events {
 		for _, f := range n.listeners {
 			f(e)
@@ -90,15 +87,12 @@ func (n *Node) forgetTables(dropped []schema.UUID, s *schema.Snapshot) {
 		if s.ByID.Has(id) { // a new table has taken over the id
 			continue
 		}
-		n.Proxy.times.tables.Delete(id)
+		n.Proxy.Times.Forget(id)
 		n.coord.ForgetTable(id)
-		n.Views.forgetDropped(id)
-		n.Repairs.pins.Forget(id)
+		n.viewRecords.ForgetDropped(id)
 		n.events.Forget(id)
 	}
-	if len(dropped) > 0 {
-		n.Repairs.ledger.Forget(s.ByID.Has)
-	}
+	n.retention.Forget(dropped, s)
 }
 
 // OnSchemaEvent registers a listener for schema events. The listener runs before the statement is answered and must not
@@ -113,10 +107,10 @@ func (n *Node) OnSchemaEvent(f func(schema.Event)) {
 // the node serves clients. Once the node counts as up, new schema changes are not acknowledged until this node has them. So a client finds
 // every acknowledged change on this node.
 func (n *Node) catchUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	ctx, cancel := context.WithTimeout(ctx, ringview.CatchUpTimeout)
 	defer cancel()
-	asked := n.others()
-	if len(asked) > 0 && len(n.livePeers()) == 0 { // all members that this node knows may have been replaced, like the node itself
+	asked := n.view.Others()
+	if len(asked) > 0 && len(n.view.LivePeers()) == 0 { // all members that this node knows may have been replaced, like the node itself
 		asked = n.meta.Addresses()
 	}
 	err := n.meta.CatchUp(ctx, asked)
@@ -128,4 +122,12 @@ func (n *Node) catchUp(ctx context.Context) error {
 			slog.Any("reason", err))
 	}
 	return nil
+}
+
+// SchemaAfterChange implements admin.Changer. It waits until any schema change that is being applied has finished, and then returns the
+// schema. Without the wait, the schema could still list a table that the engine has already dropped.
+func (n *Node) SchemaAfterChange() *schema.Snapshot {
+	n.following.Lock()
+	defer n.following.Unlock()
+	return n.Schema()
 }

@@ -27,7 +27,7 @@ func write(ctx context.Context, n *Node, t *schema.Table, key, value []byte, cl 
 	var m request.Builder
 	m.Reset(t, key, token.Murmur3{}.Token(key))
 	m.Row(nil)
-	m.Cell(row.Cell{Column: 2, Value: value, Timestamp: n.Timestamp(time.Now().UnixMicro()), Local: row.NoLocal})
+	m.Cell(row.Cell{Column: 2, Value: value, Timestamp: n.clock.TimestampAt(time.Now().UnixMicro()), Local: row.NoLocal})
 	return n.Proxy.Write(ctx, []request.Mutation{m.Borrow()}, cql.WriteSimple, cl)
 }
 
@@ -40,7 +40,7 @@ func TestPartition(t *testing.T) {
 		tb := testKeyspace(t, nodes[0], 3)
 		networks[0].Pull()
 		harness.Await(t, "all see that node 1 is cut off", func() bool {
-			return len(nodes[0].livePeers()) == 0 && len(nodes[1].livePeers()) == 1 && len(nodes[2].livePeers()) == 1
+			return len(nodes[0].view.LivePeers()) == 0 && len(nodes[1].view.LivePeers()) == 1 && len(nodes[2].view.LivePeers()) == 1
 		})
 		if err := writeByte(nodes[0], tb, 1, 1, cql.One); err != nil {
 			t.Errorf("a write at ONE to the node that is cut off: %v", err)
@@ -52,7 +52,7 @@ func TestPartition(t *testing.T) {
 			t.Errorf("a write at QUORUM to the majority: %v", err)
 		}
 		networks[0].Plug()
-		harness.Await(t, "all see each other again", func() bool { return all(nodes, func(x *Node) bool { return len(x.livePeers()) == 2 }) })
+		harness.Await(t, "all see each other again", func() bool { return all(nodes, func(x *Node) bool { return len(x.view.LivePeers()) == 2 }) })
 		if err := writeByte(nodes[0], tb, 3, 3, cql.All); err != nil {
 			t.Errorf("a write at ALL to the ring that is whole again: %v", err)
 		}
@@ -69,8 +69,8 @@ func TestChangeWithoutNode(t *testing.T) {
 		res, err := nodes[0].Schemas.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
 			return schema.Result{Change: &schema.PutKeyspace{Name: "late", Replication: map[string]string{"class": "SimpleStrategy", "replication_factor": "1"}}}, nil
 		})
-		if err != nil || len(res.Warnings) != len(nodes[0].livePeers())-1 || time.Since(begun) > 4*time.Second {
-			t.Errorf("%v, warnings %q after %v, when %v are up", err, res.Warnings, time.Since(begun), nodes[0].livePeers())
+		if err != nil || len(res.Warnings) != len(nodes[0].view.LivePeers())-1 || time.Since(begun) > 4*time.Second {
+			t.Errorf("%v, warnings %q after %v, when %v are up", err, res.Warnings, time.Since(begun), nodes[0].view.LivePeers())
 		}
 		if nodes[1].Schema().Keyspaces.At("late") == nil {
 			t.Error("a node that is up does not have it")

@@ -82,3 +82,11 @@ func (d *dataDisks) importSource(dir string) (string, error) {
 	}
 	return dir, nil
 }
+
+// hintsDir returns the folder of the hints.
+func (o *Options) hintsDir() string {
+	if o.Peers != nil && o.Peers.Hints.Dir != "" {
+		return o.Peers.Hints.Dir
+	}
+	return path.Join(o.Dir, "hints")
+}

@@ -1,23 +1,17 @@
 package cluster
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/hint"
-	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/pulse"
 )
 
@@ -91,121 +85,51 @@ type SeedSource interface {
 // resolveEvery is how often a node looks up its seeds again while it cannot reach some members.
 const resolveEvery = time.Second
 
-// alone is the network of a cluster of one node.
-type alone struct{}
-
-func (alone) Call(_ netip.AddrPort, _ messaging.Message, done func([]byte, error)) {
-	if done != nil {
-		go done(nil, messaging.ErrUnreachable)
-	}
-}
-
-func (alone) Alive(*ring.Node) bool { return false }
-
-func (alone) Handle(messaging.Verb, messaging.Handler) {}
-
-// peers is the network of a node that is not standalone.
-type peers struct {
-	*messaging.Messenger
-	gossip *gossip.Service
-	// This array holds the message handlers that can be set only after the storage engine has opened. It is indexed by verb, and the list
-	// dataVerbs names these verbs.
-	late [256]atomic.Pointer[messaging.Handler]
-	meta *metadata.Service // nil before start
-	// This WaitGroup lets Close wait for the goroutine that runs followSeeds. That goroutine ends when the node's background context
-	// (core.life) is cancelled.
-	resolving sync.WaitGroup
-}
-
-// dataVerbs lists the message verbs that a node can answer only when its storage engine is open.
-var dataVerbs = [...]messaging.Verb{
-	messaging.Inspect,
-	messaging.ReadParts, messaging.PaxosRead, messaging.KeepsMarks,
-	messaging.Write, messaging.Read, messaging.ReadRange, messaging.ReadRepair, messaging.PaxosPrepare, messaging.PaxosPropose, messaging.PaxosCommit,
-	messaging.CounterLead, messaging.Truncate, messaging.BatchStore, messaging.BatchRemove, messaging.Hint, messaging.Compare, messaging.RepairNote,
-	messaging.TruncateStep, messaging.SiftedHint, messaging.Relay, messaging.Relayed, messaging.Survey, messaging.Migration,
-	messaging.TransactionPrepare, messaging.TransactionAccept, messaging.TransactionCommit, messaging.TransactionFinish, messaging.TransactionOrder,
-	messaging.TransactionNewest, messaging.FeedFetch, messaging.FeedSync, messaging.FeedBeat, messaging.FeedPull,
-}
-
-// errStarting is what a node answers before its storage engine is open.
-var errStarting = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the node is starting"}
-
-// Alive implements coordinator.Network.
-func (p *peers) Alive(n *ring.Node) bool { return p.gossip.Alive(n.Internode) }
-
-// lateNetwork accepts handlers after the network has started.
-type lateNetwork struct{ *peers }
-
-// Handle sets the handler of one of the dataVerbs.
-func (l lateNetwork) Handle(v messaging.Verb, f messaging.Handler) {
-	if !slices.Contains(dataVerbs[:], v) {
-		panic(fmt.Sprintf("%v is missing in dataVerbs: nobody would answer it", v))
-	}
-	l.late[v].Store(&f)
-}
-
-// start listens, joins the cluster and starts gossip.
-func (p *peers) start(ctx context.Context, n *core) error {
+// startPeers listens, joins the cluster and starts gossip.
+func (n *Node) startPeers(ctx context.Context) error {
 	host := n.meta.HostID()
-	if p.meta = n.meta; n.opts.Peers.SeedSource != nil {
-		p.meta.SetSeeds(n.opts.Peers.SeedSource.Resolve(ctx))
-		p.resolving.Go(func() { p.followSeeds(n) })
+	if source := n.opts.Peers.SeedSource; source != nil {
+		n.meta.SetSeeds(source.Resolve(ctx))
+		n.resolving.Go(n.followSeeds)
 	}
-	p.Start(host, n.opts.Peers.Listener)
+	n.peers.Start(host, n.opts.Peers.Listener)
 	if err := n.meta.Join(ctx); err != nil {
 		return err
 	}
 	if err := n.noteOldCopy(); err != nil {
 		return err
 	}
-	return p.gossip.Start(host, n.meta.State().Cluster.ID)
+	return n.peers.Gossip.Start(host, n.meta.State().Cluster.ID)
 }
 
 // followSeeds looks up the seeds again and again, while the node has not found its cluster or cannot reach some member. It also does
 // so while a node of another cluster is reported, because a seed's address may merely be out of date.
-func (p *peers) followSeeds(n *core) {
+func (n *Node) followSeeds() {
+	p := n.peers
 	for pulse.Sleep(n.life, resolveEvery) == nil {
-		if source, nodes := n.opts.Peers.SeedSource, n.nodes(); len(nodes) == 0 {
-			p.meta.SetSeeds(source.Resolve(n.life))
-		} else if slices.ContainsFunc(nodes, func(x *ring.Node) bool { return !p.Alive(x) }) || len(p.meta.Namesakes()) > 0 {
-			p.meta.SetSeeds(source.Refresh(n.life, p.gossip.Alive))
+		if source, nodes := n.opts.Peers.SeedSource, n.roster.nodes(); len(nodes) == 0 {
+			n.meta.SetSeeds(source.Resolve(n.life))
+		} else if slices.ContainsFunc(nodes, func(x *ring.Node) bool { return !p.Alive(x) }) || len(n.meta.Namesakes()) > 0 {
+			n.meta.SetSeeds(source.Refresh(n.life, p.Gossip.Alive))
 		}
 	}
 }
 
-// Close announces the shutdown and closes the network. The caller must already have cancelled the node's background context, core.life.
-func (p *peers) Close() error {
-	if p.resolving.Wait(); p.meta != nil {
-		p.meta.Farewell()
+// closePeers announces the shutdown and closes the network. The caller must already have ended the node's lifetime.
+func (n *Node) closePeers() error {
+	if n.resolving.Wait(); n.meta != nil {
+		n.meta.Farewell()
 	}
-	return errors.Join(p.gossip.Close(), p.Messenger.Close())
+	return errors.Join(n.peers.Gossip.Close(), n.peers.Close())
 }
 
-// This method returns how many requests for data have come from other nodes, and how many of them are not answered yet.
-func (p *peers) received() (all, open int64) {
-	for _, s := range p.Peers() {
-		for _, lane := range []messaging.Lane{messaging.Small, messaging.Large} {
-			all += s.Inbound[lane].Received.Count
-			open += s.Inbound[lane].Scheduled.Count
-		}
+// sweepWindow returns how many bytes of rows a repair, rebuild or move of this node may have in flight (see coordinator.Sweep.Window).
+func (o *Options) sweepWindow() int64 {
+	if o.Peers == nil {
+		return 0
 	}
-	return all, open
+	return cmp.Or(o.Peers.RepairWindow, 32<<20)
 }
 
-// callPeer sends a request to another node, and waits for the answer.
-func callPeer(ctx context.Context, net network, x *ring.Node, m messaging.Message) ([]byte, error) {
-	var answer []byte
-	ended := make(chan error, 1)
-	m.To = x.ID
-	net.Call(x.Internode, m, func(b []byte, err error) {
-		answer = bytes.Clone(b)
-		ended <- err
-	})
-	select {
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case err := <-ended:
-		return answer, err
-	}
-}
+// peers returns the options for the peers, which are all zero on a standalone node.
+func (o *Options) peers() *PeerOptions { return cmp.Or(o.Peers, new(PeerOptions)) }

@@ -15,7 +15,7 @@ func TestStoredBatchIsShown(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		d := newDiverging(t, func(o *Options) { o.Peers.NoSchedule = true })
 		keeper := d.nodes[0]
-		id := keeper.TimeUUID()
+		id := keeper.uuids.Next()
 		d.must(keeper.replica.KeepBatch(id, request.EncodeMutations(nil, d.cell(1, 7, time.Now().UnixMicro()))))
 		d.table = keeper.Schema().Table("system", "batches")
 		if kept, other := d.count(keeper, allKeys, cql.One), d.count(d.nodes[1], allKeys, cql.One); kept != 1 || other != 0 {

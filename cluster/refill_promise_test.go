@@ -17,6 +17,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/clock"
 	"github.com/helenusdb/helenus/cluster/internal/mover"
+	"github.com/helenusdb/helenus/cluster/internal/part/lostrows"
+	"github.com/helenusdb/helenus/cluster/internal/part/repair"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
@@ -80,7 +82,7 @@ var interludes = map[string]func(*lossStory){
 			s.must(errorOf(n.Members.Decommission(s.t.Context(), false)))
 			s.kill(n)
 		}
-		harness.Await(s.t, "the cleanup ends", func() bool { return len(s.victim().metadata().Unclean) == 0 })
+		harness.Await(s.t, "the cleanup ends", func() bool { return len(s.victim().view.Metadata().Unclean) == 0 })
 	},
 	"upgrade": func(s *lossStory) {
 		s.forgetMarks()
@@ -241,7 +243,7 @@ func (s *lossStory) restart(end func(*Node) *vfs.Mem, change func(*vfs.Mem), nod
 }
 
 func (s *lossStory) revive(n *Node, disk *vfs.Mem) *Node {
-	_ = disk.Remove("data/" + heartbeatName) // the times of files do not follow the clock's jumps, so the node would seem to have been down
+	_ = disk.Remove("data/" + repair.HeartbeatName) // the times of files do not follow the clock's jumps, so the node would seem to have been down
 	return s.resume(n, disk)
 }
 
@@ -285,7 +287,7 @@ func (s *lossStory) restoreEmpty(n *Node) {
 // harm stops a node, and returns its disk with damage to each SSTable that the callback selects.
 func (s *lossStory) harm(n *Node, selected func(*table.File) bool) *vfs.Mem {
 	var names []string
-	s.must(n.engine.Flush(s.t.Context(), s.table.ID), n.eachLive(s.table, func(f *table.File) {
+	s.must(n.engine.Flush(s.t.Context(), s.table.ID), n.store.EachLive(s.table, func(f *table.File) {
 		if selected(f) {
 			names = append(names, path.Join(f.Dir(), f.Descriptor().File(sstable.CompData)))
 		}
@@ -328,7 +330,7 @@ func (s *lossStory) damage() {
 	switch s.doubt {
 	case "dead witness":
 		s.awaitDown(second)
-		s.must(errorOf(n.Members.RemoveNode(s.t.Context(), uuidText(second.self.ID))))
+		s.must(errorOf(n.Members.RemoveNode(s.t.Context(), second.self.ID.String())))
 	case "import":
 		s.load(monthBackup{dir: "lone"}, n)
 		s.revive(second, secondDisk)
@@ -363,7 +365,7 @@ func (s *lossStory) want(has bool, keys ...int) {
 
 func (s *lossStory) judge() {
 	n := s.victim()
-	snapshots := n.Refills.facts().Snapshots
+	snapshots := n.Refills.Facts().Snapshots
 	if s.want(true, onAll, onTwo); s.doubt != "" {
 		if s.want(true, loneOld, loneNew); len(snapshots) > 0 {
 			s.t.Errorf("the node has removed rows into %v", snapshots)
@@ -391,12 +393,12 @@ func TestLossBesideEmptyReplica(t *testing.T) {
 		for k := range fewKeys {
 			s.must(write(t.Context(), n, s.table, keyOf(k), []byte{7: 1}, cql.All))
 		}
-		s.must(n.Refills.purging(s.table, math.MaxInt64))
+		s.must(lostrows.NotePurge(n.life, n.events, s.table, math.MaxInt64))
 		time.Sleep(5 * time.Second)
 		s.kill(dead)
 		s.awaitDown(dead)
 		s.must(errorOf(n.Members.Assassinate(t.Context(), dead.self.Internode.String())))
-		s.must(n.awaitMetadata(t.Context(), (*metadata.State).AtRest), n.gaps.LoseAll(refill.LostDisk, time.Time{}))
+		s.must(n.view.AwaitMetadata(t.Context(), (*metadata.State).AtRest), n.gaps.LoseAll(refill.LostDisk, time.Time{}))
 		time.Sleep(time.Minute)
 		s.expect(0, fewKeys, 1, n, other)
 	})
@@ -412,7 +414,7 @@ func TestTimestampsCostNothing(t *testing.T) {
 		n := m.nodes[1]
 		sstables := func() (count int) {
 			for _, x := range n.engine.Tables() {
-				m.must(n.eachLive(x, func(*table.File) { count++ }))
+				m.must(n.store.EachLive(x, func(*table.File) { count++ }))
 			}
 			return count
 		}
@@ -462,8 +464,9 @@ func TestPurgeDuringMove(t *testing.T) {
 		s := newSkewed(t, nil, 1, 0, 0)
 		n, leaver := s.nodes[0], s.nodes[1]
 		var mark atomic.Int64
-		n.Members.data.Learner = func() mover.Learner {
-			return purgingLearner{&peerEvents{core: n.core}, func() error { return leaver.Refills.purging(s.table, mark.Add(1)) }}
+		learner := n.Members.Data.Learner
+		n.Members.Data.Learner = func() mover.Learner {
+			return purgingLearner{learner(), func() error { return lostrows.NotePurge(leaver.life, leaver.events, s.table, mark.Add(1)) }}
 		}
 		s.must(errorOf(leaver.Members.Decommission(t.Context(), true)))
 		if got := n.events.Records().PurgeMark(s.table.ID); got != mark.Load() {

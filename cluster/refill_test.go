@@ -43,7 +43,7 @@ func (d *diverging) awaitDown(n *Node) {
 // flushed flushes a table and returns the path of a component of its newest SSTable.
 func (d *diverging) flushed(n *Node, t *schema.Table, component string) (name string) {
 	var newest *table.File
-	d.must(n.engine.Flush(d.t.Context(), t.ID), n.eachLive(t, func(f *table.File) {
+	d.must(n.engine.Flush(d.t.Context(), t.ID), n.store.EachLive(t, func(f *table.File) {
 		if newest == nil || f.MaxTimestamp() > newest.MaxTimestamp() {
 			newest, name = f, path.Join(f.Dir(), f.Descriptor().File(component))
 		}
@@ -118,7 +118,7 @@ func TestDamageIsRepaired(t *testing.T) {
 					d.t.Fatalf("key %d: %d, %v", k, v, err)
 				}
 			}
-			harness.Await(d.t, "the cleanup ends", func() bool { return len(n.metadata().Unclean) == 0 })
+			harness.Await(d.t, "the cleanup ends", func() bool { return len(n.view.Metadata().Unclean) == 0 })
 			return n
 		},
 		"start": func(d *diverging, n *Node) *Node {
@@ -143,7 +143,7 @@ func TestDamageIsRepaired(t *testing.T) {
 				})
 				d.awaitWhole(n)
 				for k := range manyKeys {
-					if ring.Has(n.state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
+					if ring.Has(n.view.State().Placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
 						d.expect(k, k+1, 1, n)
 					}
 				}
@@ -167,7 +167,7 @@ func TestLostRowsWait(t *testing.T) {
 		b = d.resume(b, d.stop(b))
 		d.awaitUp()
 		harness.Await(t, "the node says for whom it waits", func() bool {
-			return strings.Contains(strings.Join(b.Refills.filler.Waits(), ""), "nodetool removenode "+c.self.ID.String())
+			return strings.Contains(strings.Join(b.Refills.Filler.Waits(), ""), "nodetool removenode "+c.self.ID.String())
 		})
 		failed := 0
 		for k := range manyKeys {
@@ -240,7 +240,7 @@ func TestDamageWithOneReplica(t *testing.T) {
 		d.spoil(b.opts.FS, d.flushed(b, d.table, sstable.CompData))
 		d.verify(b)
 		harness.Await(t, "the node names the command", func() bool {
-			return len(b.engine.Damaged()) == 0 && strings.Contains(strings.Join(b.Refills.filler.Waits(), ""), "nodetool scrub k t")
+			return len(b.engine.Damaged()) == 0 && strings.Contains(strings.Join(b.Refills.Filler.Waits(), ""), "nodetool scrub k t")
 		})
 		count := func() (failed, missing int) {
 			for k := range keys {

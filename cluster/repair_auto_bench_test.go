@@ -34,8 +34,8 @@ func BenchmarkBesideSchedule(b *testing.B) {
 			for _, n := range nodes {
 				all.Go(func() {
 					for ctx.Err() == nil {
-						for p := range n.Repairs.ownedRepairRanges() {
-							if err := n.Repairs.repairPart(ctx, p, false); err != nil && ctx.Err() == nil {
+						for p := range n.Repairs.OwnedRepairRanges() {
+							if err := n.Repairs.RepairPart(ctx, p, false); err != nil && ctx.Err() == nil {
 								b.Error(err)
 							}
 						}
@@ -85,7 +85,7 @@ func BenchmarkFarSchedule(b *testing.B) {
 		b.Run(fmt.Sprint("nodes=", len(nodes)), func(b *testing.B) {
 			rows, ranges, parts := 0, 0, map[*Node][]autorepair.Part{}
 			for _, n := range nodes {
-				for p := range n.Repairs.ownedRepairRanges() {
+				for p := range n.Repairs.OwnedRepairRanges() {
 					if p.Keyspace == "k" {
 						rows, ranges, parts[n] = rows+farRowsIn(p.Range), ranges+1, append(parts[n], p)
 					}
@@ -96,7 +96,7 @@ func BenchmarkFarSchedule(b *testing.B) {
 				for n, owned := range parts {
 					all.Go(func() {
 						for _, p := range owned {
-							if err := n.Repairs.repairPart(b.Context(), p, false); err != nil {
+							if err := n.Repairs.RepairPart(b.Context(), p, false); err != nil {
 								b.Error(err)
 							}
 						}

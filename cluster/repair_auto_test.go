@@ -95,7 +95,7 @@ func TestScheduleAfterRestart(t *testing.T) {
 			g.add()
 		}
 		n := g.nodes[0]
-		harness.Await(t, "the nodes see each other", func() bool { return all(g.nodes, func(x *Node) bool { return len(x.livePeers()) == 1 }) })
+		harness.Await(t, "the nodes see each other", func() bool { return all(g.nodes, func(x *Node) bool { return len(x.view.LivePeers()) == 1 }) })
 		table := testKeyspace(t, n, 2)
 		if err := write(t.Context(), n, table, keyOf(1), []byte{1}, cql.All); err != nil {
 			t.Fatal(err)
@@ -187,9 +187,9 @@ func TestScheduledGivesWay(t *testing.T) {
 		}
 		ended := make(chan error, 1)
 		var parts int
-		for p := range n.Repairs.ownedRepairRanges() {
+		for p := range n.Repairs.OwnedRepairRanges() {
 			parts++
-			go func() { ended <- n.Repairs.repairPart(t.Context(), p, false) }()
+			go func() { ended <- n.Repairs.RepairPart(t.Context(), p, false) }()
 			break
 		}
 		if parts == 0 {

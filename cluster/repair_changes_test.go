@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/part/repair"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -46,13 +47,13 @@ func (r *rounds) round() int64 {
 	r.t.Helper()
 	for _, n := range r.nodes {
 		n.engine.Cache().Clear()
-		harness.Await(r.t, "the ring is at rest", func() bool { return len(n.Repairs.ownedRepairRanges()) > 0 })
+		harness.Await(r.t, "the ring is at rest", func() bool { return len(n.Repairs.OwnedRepairRanges()) > 0 })
 	}
 	before := r.reads.Load()
 	for _, n := range r.nodes {
-		for p := range n.Repairs.ownedRepairRanges() {
+		for p := range n.Repairs.OwnedRepairRanges() {
 			if p.Keyspace == "k" {
-				r.must(n.Repairs.repairPart(r.t.Context(), p, true))
+				r.must(n.Repairs.RepairPart(r.t.Context(), p, true))
 			}
 		}
 	}
@@ -113,12 +114,12 @@ func TestRoundsReadOnlyChanges(t *testing.T) {
 
 		// An earlier version takes the first note of a round for the end of a failed repair.
 		b.net.Handle(messaging.RepairNote, func(q *messaging.Request, reply func([]byte, error)) {
-			note := new(repairNote)
+			note := new(repair.Note)
 			r.must(json.Unmarshal(q.Body, note))
-			go func() { reply(nil, b.Repairs.takeRepairNote(b.life, note)) }()
+			go func() { reply(nil, b.Repairs.TakeRepairNote(b.life, note)) }()
 		})
 		reads("a replica has an earlier version", 1, 10*full)
-		b.net.Handle(messaging.RepairNote, b.Repairs.serveRepairNote)
+		b.net.Handle(messaging.RepairNote, b.Repairs.ServeRepairNote)
 		reads("that replica has missed a round", 1, 10*full)
 		reads("it has taken part again", 0, 0)
 	})
@@ -133,7 +134,7 @@ func TestFullRoundFindsColdDamage(t *testing.T) {
 		r.flush(r.nodes...)
 		r.round()
 		n := r.nodes[1]
-		r.must(n.eachLive(r.table, func(f *table.File) {
+		r.must(n.store.EachLive(r.table, func(f *table.File) {
 			name := f.Dir() + "/" + f.Descriptor().File("Data.db")
 			file, err := r.machines[n.self.Internode].fs.Open(name)
 			r.must(err)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/part/repair"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -249,8 +250,8 @@ func (m *months) jump(by time.Duration) {
 func (m *months) awaitClocks() {
 	harness.Await(m.t, "the nodes agree on the time", func() bool {
 		for _, n := range m.nodes {
-			for _, peer := range n.others() {
-				n.Clocks.askClock(peer)
+			for _, peer := range n.view.Others() {
+				n.Clocks.AskClock(peer)
 			}
 		}
 		return all(m.nodes, func(n *Node) bool {
@@ -281,7 +282,7 @@ func (m *months) switchOff() {
 
 // files returns the paths of a node's SSTables, each without the name of a component.
 func (m *months) files(n *Node) (prefixes []string) {
-	m.must(n.engine.Flush(m.t.Context(), m.table.ID), n.eachLive(m.table, func(f *table.File) {
+	m.must(n.engine.Flush(m.t.Context(), m.table.ID), n.store.EachLive(m.table, func(f *table.File) {
 		prefixes = append(prefixes, path.Join(f.Dir(), f.Descriptor().File("")))
 	}))
 	return prefixes
@@ -352,10 +353,10 @@ func (m *months) restore() {
 	m.maybe(func() {
 		n.net.Handle(messaging.RepairNote, func(q *messaging.Request, reply func([]byte, error)) {
 			go func() {
-				if note := new(repairNote); json.Unmarshal(q.Body, note) == nil && note.State == syncing {
+				if note := new(repair.Note); json.Unmarshal(q.Body, note) == nil && note.State == repair.Syncing {
 					load()
 				}
-				n.Repairs.serveRepairNote(q, reply)
+				n.Repairs.ServeRepairNote(q, reply)
 			}()
 		})
 	})
@@ -389,10 +390,10 @@ func (m *months) loseFile() {
 
 // scheduled runs the scheduled repairs of a node.
 func (m *months) scheduled(n *Node) (err error) {
-	harness.Await(m.t, "the ring is at rest", func() bool { return len(n.Repairs.ownedRepairRanges()) > 0 })
-	for p := range n.Repairs.ownedRepairRanges() {
+	harness.Await(m.t, "the ring is at rest", func() bool { return len(n.Repairs.OwnedRepairRanges()) > 0 })
+	for p := range n.Repairs.OwnedRepairRanges() {
 		if p.Keyspace == "k" {
-			err = errors.Join(err, n.Repairs.repairPart(m.t.Context(), p, true))
+			err = errors.Join(err, n.Repairs.RepairPart(m.t.Context(), p, true))
 		}
 	}
 	return err
@@ -447,7 +448,7 @@ func (m *months) expectPurge() {
 		m.round()
 	}
 	for _, n := range m.nodes {
-		if from, _ := n.Repairs.purgeLimit(m.table); from < m.now().Add(-day).Unix() {
+		if from, _ := n.retention.PurgeLimit(m.table); from < m.now().Add(-day).Unix() {
 			m.t.Errorf("after two repairs a node still keeps the tombstones since %v", time.Unix(from, 0))
 		}
 	}
@@ -463,7 +464,7 @@ func TestTimeOffCounts(t *testing.T) {
 		m.adjust = func(o *Options) {
 			unscheduled(o)
 			o.Peers.NoSchedule = false
-			m.must(vfs.WriteFile(o.FS, path.Join(o.Dir, pausedMark), nil))
+			m.must(vfs.WriteFile(o.FS, path.Join(o.Dir, repair.PausedMark), nil))
 		}
 		m.switchOff()
 		var parts []admin.ScheduledRepair

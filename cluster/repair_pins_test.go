@@ -22,7 +22,7 @@ func TestLossIsNotRepaired(t *testing.T) {
 		n := m.nodes[2]
 		expect := func(after string, purges bool) {
 			t.Helper()
-			if from, _ := n.Repairs.purgeLimit(m.table); from > m.now().Add(-day).Unix() != purges {
+			if from, _ := n.retention.PurgeLimit(m.table); from > m.now().Add(-day).Unix() != purges {
 				t.Fatalf("after %s, tombstones are kept since %v", after, time.Unix(from, 0))
 			}
 		}
@@ -98,7 +98,7 @@ func (m *months) purgeRepaired(nodes ...*Node) {
 	for _, n := range nodes {
 		m.must(n.engine.Flush(m.t.Context(), m.table.ID))
 		<-time.After(time.Second)
-		m.must(n.engine.MarkRepaired(m.t.Context(), m.table.ID, n.Repairs.shared(m.table), time.Now()))
+		m.must(n.engine.MarkRepaired(m.t.Context(), m.table.ID, n.retention.Shared(m.table), time.Now()))
 	}
 	m.compact(nodes...)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/part/repair"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -80,7 +81,7 @@ func (d *diverging) compacted(n *Node, repaired, unrepaired int) {
 	d.t.Helper()
 	got := map[bool]int{}
 	d.must(n.engine.Flush(d.t.Context()), n.engine.Compactions().Major(d.t.Context(), d.table.ID, false),
-		n.eachLive(d.table, func(f *table.File) { got[f.RepairedAt() != 0]++ }))
+		n.store.EachLive(d.table, func(f *table.File) { got[f.RepairedAt() != 0]++ }))
 	if got[true] != repaired || got[false] != unrepaired {
 		d.t.Errorf("%d repaired and %d unrepaired SSTables, want %d and %d", got[true], got[false], repaired, unrepaired)
 	}
@@ -108,7 +109,7 @@ func TestIncrementalRepair(t *testing.T) {
 
 		d.must(c.engine.Truncate(d.table.ID, nil)) // a lost disk
 		d.repair(admin.RepairOptions{Preview: true}, "was in sync")
-		r := a.state.Load().topology.Ranges()[1]
+		r := a.view.State().Topology.Ranges()[1]
 		d.repair(admin.RepairOptions{Validate: true, Start: token.Murmur3{}.Format(r.Start), End: token.Murmur3{}.Format(r.End)}, "inconsistent")
 		d.repair(admin.RepairOptions{Full: true}, "successfully")
 		d.expect(9, 20_000, 1, c)
@@ -146,7 +147,7 @@ type aged struct{ vfs.FS }
 
 func (a aged) Stat(name string) (vfs.Info, error) {
 	info, err := a.FS.Stat(name)
-	if strings.HasSuffix(name, heartbeatName) {
+	if strings.HasSuffix(name, repair.HeartbeatName) {
 		info.ModTime = time.Now().AddDate(0, -1, 0)
 	}
 	return info, err
@@ -164,7 +165,7 @@ func TestPurgeByTime(t *testing.T) {
 		if _, err := d.start(t.Context(), n.self.Internode, disk); err == nil || !strings.Contains(err.Error(), "longer than gc_grace_seconds of k.t") {
 			t.Fatal(err)
 		}
-		d.must(disk.Remove("data/" + heartbeatName))
+		d.must(disk.Remove("data/" + repair.HeartbeatName))
 		_, err := d.start(t.Context(), n.self.Internode, disk)
 		d.must(err)
 	})
@@ -177,7 +178,7 @@ func TestPaxosRepair(t *testing.T) {
 		d := newDiverging(t, nil)
 		_, err := d.nodes[2].replica.Paxos(messaging.PaxosPropose, &paxos.Request{
 			Table: d.table.ID, Key: keyOf(1), Ballot: paxos.Ballot{Time: time.Now().UnixMicro()}, Change: request.EncodeMutations(nil, d.mutation(1, 7)),
-			Electorate: ring.Elect(d.nodes[2].nodes(), cql.Serial, "").ID,
+			Electorate: ring.Elect(d.nodes[2].view.Nodes(), cql.Serial, "").ID,
 		})
 		d.must(err)
 		d.put(2, 3, 1, d.nodes[0])
@@ -218,17 +219,17 @@ func TestJoinLater(t *testing.T) {
 		d.put(0, 300, 1, d.nodes...)
 		d.adjust = func(o *Options) { o.Dir, o.Peers.StayOutside = "", true }
 		n := d.add()
-		if d.awaitUp(); n.Members.mode() != "STARTING" || valueAt(t, n, d.table, keyOf(1), cql.One) != 1 {
-			t.Errorf("mode %s", n.Members.mode())
+		if d.awaitUp(); n.Members.Mode() != "STARTING" || valueAt(t, n, d.table, keyOf(1), cql.One) != 1 {
+			t.Errorf("mode %s", n.Members.Mode())
 		}
 		d.must(n.Members.Join(t.Context()))
 		for k := range 300 {
-			if ring.Has(n.state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
+			if ring.Has(n.view.State().Placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
 				d.expect(k, k+1, 1, n)
 			}
 		}
-		if err := n.Members.Join(t.Context()); err == nil || n.Members.mode() != "NORMAL" {
-			t.Errorf("a second join: %v, mode %s", err, n.Members.mode())
+		if err := n.Members.Join(t.Context()); err == nil || n.Members.Mode() != "NORMAL" {
+			t.Errorf("a second join: %v, mode %s", err, n.Members.Mode())
 		}
 	})
 }

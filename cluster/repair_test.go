@@ -52,8 +52,8 @@ func TestRepairOptions(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		least := n.opts.Partitioner.Format(n.state.Load().topology.Ranges()[1].Start)
-		greatest := n.opts.Partitioner.Format(n.state.Load().topology.Ranges()[1].End)
+		least := n.opts.Partitioner.Format(n.view.State().Topology.Ranges()[1].Start)
+		greatest := n.opts.Partitioner.Format(n.view.State().Topology.Ranges()[1].End)
 		for _, v := range []struct {
 			o    admin.RepairOptions
 			text string // a pattern that the output must match
@@ -153,14 +153,14 @@ func TestRepairWithoutReplica(t *testing.T) {
 			g.add()
 		}
 		n := g.nodes[0]
-		harness.Await(t, "the nodes see each other", func() bool { return all(g.nodes, func(x *Node) bool { return len(x.livePeers()) == 2 }) })
+		harness.Await(t, "the nodes see each other", func() bool { return all(g.nodes, func(x *Node) bool { return len(x.view.LivePeers()) == 2 }) })
 		table := testKeyspace(t, n, 3)
 		if err := write(t.Context(), n, table, keyOf(1), []byte{1}, cql.All); err != nil {
 			t.Fatal(err)
 		}
 		dead := g.nodes[2]
 		g.kill(dead)
-		harness.Await(t, "the node is seen as down", func() bool { return len(n.livePeers()) == 1 })
+		harness.Await(t, "the node is seen as down", func() bool { return len(n.view.LivePeers()) == 1 })
 		o := admin.RepairOptions{Names: admin.Names{Keyspace: "k"}}
 		if _, err := repaired(t, n, o); !strings.Contains(err, fmt.Sprintf("Endpoint not alive: /%v", dead.self.Internode)) {
 			t.Errorf("%q", err)

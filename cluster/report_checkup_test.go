@@ -50,7 +50,7 @@ func TestCheckupOfMachines(t *testing.T) {
 		third := nodes[2].self.Internode.String()
 		awaitCheck(t, in, "clocks", admin.Unsafe, third+" says: This node's clock is 60.0 minutes ahead")
 		for _, v := range in.Vitals(t.Context()).Nodes {
-			if ahead := time.Duration(*v.ClockAheadMS) * time.Millisecond; (ahead.Round(time.Minute) == time.Hour) != (v.HostID == uuidText(nodes[2].self.ID)) {
+			if ahead := time.Duration(*v.ClockAheadMS) * time.Millisecond; (ahead.Round(time.Minute) == time.Hour) != (v.HostID == nodes[2].self.ID.String()) {
 				t.Errorf("the clock of %s is %v ahead", v.HostID, ahead)
 			}
 		}
@@ -82,7 +82,7 @@ func TestCheckupOfSpaceForCompaction(t *testing.T) {
 					_, _ = random.Read(value) // so that the value does not compress
 					d.must(write(t.Context(), n, &altered, keyOf(k), value, cql.One), n.engine.Flush(t.Context(), altered.ID))
 				}
-				facts, err := inspectorOf(n).ownFacts(t.Context())
+				facts, err := inspectorOf(n).OwnFacts(t.Context())
 				d.must(err)
 				for free, want := range map[float64]admin.Verdict{c.tooLittle: admin.Unsafe, c.enough: admin.Safe} {
 					facts.Room = int64(free * float64(c.sstables*len(value)))
@@ -101,7 +101,7 @@ func TestCheckupBesideSilentNodes(t *testing.T) {
 		nodes := openRing(t, 3)
 		in := inspectorOf(nodes[0])
 		// The second node answers as the messenger of an earlier version does. The third has no inspector yet.
-		lateNetwork{nodes[1].peers}.Handle(messaging.Inspect, func(_ *messaging.Request, reply func([]byte, error)) {
+		nodes[1].peers.Late().Handle(messaging.Inspect, func(_ *messaging.Request, reply func([]byte, error)) {
 			reply(nil, &messaging.Failure{Text: "this node does not serve UNKNOWN"})
 		})
 		awaitCheck(t, in, "nodes", admin.Unknown, nodes[1].self.Internode.String()+" runs an earlier version")

@@ -21,7 +21,7 @@ func TestEstimates(t *testing.T) {
 		}
 		found, whole := map[string]int64{}, map[string]float64{}
 		for _, n := range nodes {
-			for _, e := range (systemSource{n.Reporter}).Estimates() {
+			for _, e := range n.Reporter.SystemSource().Estimates() {
 				if e.Table != tb.Name || e.Keyspace != tb.Keyspace {
 					continue
 				}

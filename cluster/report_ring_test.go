@@ -60,7 +60,7 @@ func TestOperator(t *testing.T) {
 				t.Error("x is an int")
 			}
 		}
-		if n := nodes[0].Proxy.ProxyHistograms(); n.Write == nil || n.Read != nil || n.Write[6] < n.Write[0] {
+		if n := nodes[0].Reporter.ProxyHistograms(); n.Write == nil || n.Read != nil || n.Write[6] < n.Write[0] {
 			t.Errorf("%+v", n)
 		}
 		if m := nodes[0].Reporter.NetStats().Messages; m[1].Kind != "Small" || m[1].Completed < 20 {
@@ -69,7 +69,7 @@ func TestOperator(t *testing.T) {
 
 		for name, want := range map[string]int{"gossip_info": 3, "internode_outbound": 2, "internode_inbound": 2, "pending_hints": 0} {
 			view := nodes[0].Schema().Table("system_views", name)
-			rows, err := nodes[0].Proxy.tables.Rows(t.Context(), view)
+			rows, err := nodes[0].generated.Rows(t.Context(), view)
 			if err != nil || len(rows) != want {
 				t.Errorf("%s has %d rows: %v", name, len(rows), err)
 			}
@@ -82,7 +82,7 @@ func TestOperator(t *testing.T) {
 			}
 		}
 		wrote := false
-		for _, l := range (systemSource{nodes[0].Reporter}).Latencies() {
+		for _, l := range nodes[0].Reporter.SystemSource().Latencies() {
 			wrote = wrote || l.Table == "t" && l.ProxyWrite.Count == 30 && l.ProxyWrite.P50 > 0 && l.LocalWrite.Count > 0
 		}
 		if !wrote {
@@ -90,7 +90,7 @@ func TestOperator(t *testing.T) {
 		}
 
 		networks[2].Pull()
-		harness.Await(t, "node 3 is missed", func() bool { return len(nodes[0].livePeers()) == 1 })
+		harness.Await(t, "node 3 is missed", func() bool { return len(nodes[0].view.LivePeers()) == 1 })
 		for i := range byte(30) {
 			if err := writeByte(nodes[0], tb, i, i+1, cql.One); err != nil {
 				t.Fatal(err)
@@ -98,7 +98,7 @@ func TestOperator(t *testing.T) {
 		}
 		var kept []admin.PendingHints
 		harness.Await(t, "there are hints", func() bool { kept = nodes[0].Hints.PendingHints(); return len(kept) == 1 })
-		if h := kept[0]; h.HostID != uuidText(nodes[2].self.ID) || h.Status != "DOWN" || h.Files == 0 || h.DataCenter != "datacenter1" {
+		if h := kept[0]; h.HostID != nodes[2].self.ID.String() || h.Status != "DOWN" || h.Files == 0 || h.DataCenter != "datacenter1" {
 			t.Errorf("%+v", h)
 		}
 		if c := nodes[0].Reporter.DescribeCluster(); len(c.Unreachable) != 1 {
@@ -111,7 +111,7 @@ func TestOperator(t *testing.T) {
 			t.Errorf("%v: %+v", err, nodes[0].Hints.PendingHints())
 		}
 		count := func() (n int64) {
-			nodes[0].Hints.onHints(func(k *hint.Keeper) { n, _ = k.Counts() })
+			nodes[0].Hints.OnHints(func(k *hint.Keeper) { n, _ = k.Counts() })
 			return n
 		}
 		before := count()
@@ -128,7 +128,7 @@ func TestOperator(t *testing.T) {
 			t.Errorf("%v, %+v", err, nodes[0].Hints.Handoff())
 		}
 		networks[2].Plug()
-		harness.Await(t, "node 3 is back", func() bool { return len(nodes[0].livePeers()) == 2 })
+		harness.Await(t, "node 3 is back", func() bool { return len(nodes[0].view.LivePeers()) == 2 })
 	})
 }
 
@@ -136,7 +136,7 @@ func TestOperator(t *testing.T) {
 func TestSwitches(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		nodes := openRing(t, 2)
-		sees := func(up bool) func() bool { return func() bool { return (len(nodes[1].livePeers()) == 1) == up } }
+		sees := func(up bool) func() bool { return func() bool { return (len(nodes[1].view.LivePeers()) == 1) == up } }
 		for _, on := range []bool{false, true} {
 			if err := nodes[0].Gossiper.SwitchGossip(on); err != nil || nodes[0].Gossiper.GossipRunning() != on {
 				t.Fatalf("gossip is to be %t: %v", on, err)

@@ -14,7 +14,7 @@ func TestRestart(t *testing.T) {
 		nodes := []*Node{g.add(), g.add(), g.add()}
 		g.awaitUp()
 		disk := g.shutDown(nodes[2])
-		harness.Await(t, "node 3 is missed", func() bool { return len(nodes[0].livePeers()) == 1 })
+		harness.Await(t, "node 3 is missed", func() bool { return len(nodes[0].view.LivePeers()) == 1 })
 		testKeyspace(t, nodes[0], 3)
 		back, err := g.start(t.Context(), nodes[2].self.Internode, disk)
 		g.must(err)

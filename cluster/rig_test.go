@@ -211,7 +211,9 @@ func (g *growing) remove(n *Node) {
 }
 
 func (g *growing) awaitUp() {
-	harness.Await(g.t, "the nodes see each other", func() bool { return all(g.nodes, func(x *Node) bool { return len(x.livePeers()) == len(g.nodes)-1 }) })
+	harness.Await(g.t, "the nodes see each other", func() bool {
+		return all(g.nodes, func(x *Node) bool { return len(x.view.LivePeers()) == len(g.nodes)-1 })
+	})
 }
 
 func (g *growing) must(errs ...error) {

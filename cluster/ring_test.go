@@ -65,7 +65,7 @@ func BenchmarkQuorum(b *testing.B) {
 			var m request.Builder
 			m.Reset(t, key(i), token.Murmur3{}.Token(key(i)))
 			m.Row(nil)
-			m.Cell(row.Cell{Column: 2, Value: make([]byte, 100), Timestamp: n.Timestamp(1), Local: row.NoLocal})
+			m.Cell(row.Cell{Column: 2, Value: make([]byte, 100), Timestamp: n.clock.TimestampAt(1), Local: row.NoLocal})
 			return n.Proxy.Write(context.Background(), []request.Mutation{m.Borrow()}, cql.WriteSimple, cql.Quorum)
 		})
 	})

@@ -28,7 +28,7 @@ func TestSeedsResolvedAgain(t *testing.T) {
 		g := newGrowing(t, nil)
 		var disks []*vfs.Mem
 		nodes := []*Node{g.add(), g.add(), g.add()}
-		harness.Await(t, "all have joined", func() bool { return all(nodes, func(n *Node) bool { return len(n.nodes()) == 3 }) })
+		harness.Await(t, "all have joined", func() bool { return all(nodes, func(n *Node) bool { return len(n.view.Nodes()) == 3 }) })
 		for _, n := range nodes {
 			disks = append(disks, g.kill(n))
 		}
@@ -41,6 +41,6 @@ func TestSeedsResolvedAgain(t *testing.T) {
 			}
 		}
 		name.at.Store(&g.nodes[0].self.Internode)
-		harness.Await(t, "they see each other", func() bool { return all(g.nodes, func(n *Node) bool { return len(n.livePeers()) == 1 }) })
+		harness.Await(t, "they see each other", func() bool { return all(g.nodes, func(n *Node) bool { return len(n.view.LivePeers()) == 1 }) })
 	})
 }

@@ -5,13 +5,22 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/internode"
+	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cql/tuning"
 )
 
 // settingsService carries out the nodetool commands that read and change settings while the node runs.
-type settingsService struct{ *core }
+type settingsService struct {
+	peers    *internode.Peers
+	store    *localdata.Store
+	coord    *coordinator.Coordinator
+	settings *tuning.Store
+	facts    func() *Facts
+}
 
 // Tuning implements admin.Tuner.
 func (ss *settingsService) Tuning() *tuning.Store { return ss.settings }
@@ -34,7 +43,7 @@ func (ss *settingsService) bind(streams *stream.Service) {
 		which := stream.Throttle(i)
 		ss.settings.Bind(s, ownerOf(func() int64 { return streams.Throughput(which) }, func(v int64) { streams.SetThroughput(which, v) }))
 	}
-	if m, err := ss.compactions(); err == nil {
+	if m, err := ss.store.Compactions(); err == nil {
 		ss.settings.Bind(tuning.CompactionThroughput, ownerOf(m.Throughput, m.SetThroughput))
 		ss.settings.Bind(tuning.Compactors, ownerOf(m.Concurrent, m.SetConcurrent))
 	} else {
@@ -71,7 +80,7 @@ func ownerOf[T ~int | ~int64](get func() T, set func(T)) tuning.Owner {
 
 // LogLevels implements admin.Switches.
 func (ss *settingsService) LogLevels() map[string]string {
-	if f := ss.facts.Load().LogLevels; f != nil {
+	if f := ss.facts().LogLevels; f != nil {
 		return f()
 	}
 	return nil
@@ -79,7 +88,7 @@ func (ss *settingsService) LogLevels() map[string]string {
 
 // SetLogLevel implements admin.Switches.
 func (ss *settingsService) SetLogLevel(logger, level string) error {
-	f := ss.facts.Load().SetLogLevel
+	f := ss.facts().SetLogLevel
 	if f == nil {
 		return admin.Unsupported("the log of this node has no levels")
 	}

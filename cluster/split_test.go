@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/part/tableops"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -18,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/parser"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -25,7 +27,8 @@ import (
 // splitting runs statements on a node. It lends a random number of cores, and picks the sizes of pieces at random.
 type splitting struct {
 	*Backend
-	Tables     *tableOps
+	engine     *storage.Engine
+	Tables     *tableops.Service
 	t          *testing.T
 	rand       *rand.Rand
 	lent, owed int
@@ -119,7 +122,7 @@ func (s *splitting) pages(text string, o exec.Options) []string {
 // openSplitting fills SSTables and a memtable with all kinds of rows and deletions.
 func openSplitting(t *testing.T, limits reading.TombstoneLimits) *splitting {
 	n := openRingWith(t, 1, func(_ int, o *Options) { o.Dir, o.Storage.Tombstones = "data", limits })[0]
-	s := &splitting{Backend: n.Backend(), Tables: n.Tables, t: t, rand: rand.New(rand.NewPCG(uint64(limits.Warn), uint64(limits.Fail)))}
+	s := &splitting{Backend: n.Backend(), engine: n.engine, Tables: n.Tables, t: t, rand: rand.New(rand.NewPCG(uint64(limits.Warn), uint64(limits.Fail)))}
 	testKeyspace(t, n, 1)
 	s.change("CREATE TABLE x (k int, c int, s int STATIC, n bigint, f double, d decimal, e text, pad text, PRIMARY KEY (k, c))")
 	for i := range 4500 {

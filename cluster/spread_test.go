@@ -53,10 +53,10 @@ func TestSpread(t *testing.T) {
 			if err := replicate(t, g.any(), copies); err != nil {
 				t.Fatal(err)
 			}
-			if g.nodes[0].metadata().AtRest() {
+			if g.nodes[0].view.Metadata().AtRest() {
 				t.Errorf("no rows are copied for %d copies", copies)
 			}
-			harness.Await(t, "the rows are copied", func() bool { return g.nodes[0].metadata().AtRest() })
+			harness.Await(t, "the rows are copied", func() bool { return g.nodes[0].view.Metadata().AtRest() })
 		}
 		cancel()
 		readers.Wait()
@@ -68,7 +68,7 @@ func TestSpread(t *testing.T) {
 		missing := 0
 		for k := range movingKeys {
 			want := m.last[k].Load()
-			for _, r := range g.nodes[0].state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))) {
+			for _, r := range g.nodes[0].view.State().Placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))) {
 				for _, n := range g.nodes {
 					if n.self.ID == r.ID && localValue(t, n, m.table, keyOf(k)) < want {
 						missing++
@@ -90,18 +90,18 @@ func TestSpreadWithoutNode(t *testing.T) {
 		n, victim := d.nodes[0], d.nodes[2]
 		d.put(0, 100, 1, d.nodes...)
 		d.must(replicate(t, n, 2))
-		harness.Await(t, "the third copies are gone", func() bool { return n.metadata().AtRest() && len(n.metadata().Unclean) == 0 })
+		harness.Await(t, "the third copies are gone", func() bool { return n.view.Metadata().AtRest() && len(n.view.Metadata().Unclean) == 0 })
 		d.kill(victim)
 		d.awaitUp()
-		copies := func() int { return n.state.Load().placements.Of("k").Strategy.Factor }
+		copies := func() int { return n.view.State().Placements.Of("k").Strategy.Factor }
 		d.must(replicate(t, n, 3))
-		harness.Await(t, "the move waits", func() bool { return n.metadata().Moves[0].Phase == metadata.Moving })
+		harness.Await(t, "the move waits", func() bool { return n.view.Metadata().Moves[0].Phase == metadata.Moving })
 		for k := range 100 {
 			if d.must(write(t.Context(), n, d.table, keyOf(100+k), []byte{1}, cql.One)); copies() != 2 || valueAt(t, n, d.table, keyOf(k), cql.One) != 1 {
 				t.Fatalf("key %d with %d copies", k, copies())
 			}
 		}
 		d.must(errorOf(n.Members.Assassinate(t.Context(), victim.self.Internode.String())))
-		harness.Await(t, "the keyspace follows", func() bool { return n.metadata().AtRest() && copies() == 3 })
+		harness.Await(t, "the keyspace follows", func() bool { return n.view.Metadata().AtRest() && copies() == 3 })
 	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -46,7 +47,7 @@ func (d *diverging) accept() {
 	for _, n := range d.nodes {
 		r, err := n.replica.Paxos(messaging.PaxosPropose, &paxos.Request{
 			Table: d.table.ID, Key: keyOf(fewKeys), Ballot: paxos.Ballot{Time: at}, Change: request.EncodeMutations(nil, d.cell(fewKeys, 7, at)),
-			Electorate: ring.Elect(n.nodes(), cql.Serial, "").ID,
+			Electorate: ring.Elect(n.view.Nodes(), cql.Serial, "").ID,
 		})
 		if err != nil || !r.Done {
 			d.t.Fatal(r, err)
@@ -150,7 +151,7 @@ func TestDropWhileDown(t *testing.T) {
 		d.adjust = func(o *Options) {
 			o.FS = slowOpen{o.FS, func() {
 				harness.Await(t, "the node has the new schema", func() bool {
-					return len(leader.meta.Await(leader.metadata().Epoch, []netip.AddrPort{n.self.Internode}, time.Second, func(netip.AddrPort) bool { return true })) == 0
+					return len(leader.meta.Await(leader.view.Metadata().Epoch, []netip.AddrPort{n.self.Internode}, time.Second, func(netip.AddrPort) bool { return true })) == 0
 				})
 			}}
 		}
@@ -304,7 +305,7 @@ func TestBatchAfterPurge(t *testing.T) {
 		d := newDiverging(t, func(o *Options) { o.Peers.NoSchedule = true })
 		n := d.nodes[0]
 		grace(t, n, d.table, 1)
-		d.must(n.replica.KeepBatch(n.TimeUUID(), request.EncodeMutations(nil, d.cell(1, 7, time.Now().UnixMicro()))))
+		d.must(n.replica.KeepBatch(n.uuids.Next(), request.EncodeMutations(nil, d.cell(1, 7, time.Now().UnixMicro()))))
 		d.purge(2)
 		harness.Await(t, "the batch is replayed", func() bool {
 			left := 0
@@ -397,12 +398,12 @@ func TestCopyFromTimeAlone(t *testing.T) {
 			o.Peers.Seeds = []netip.AddrPort{o.Internode}
 		}
 		n = d.resume(n, old)
-		harness.Await(t, "the node knows that its folder is old", func() bool { return n.gaps.Any() || len(n.nodes()) > 1 })
+		harness.Await(t, "the node knows that its folder is old", func() bool { return n.gaps.Any() || len(n.view.Nodes()) > 1 })
 		n.following.Lock()
 		d.machines[n.self.Internode].faultnet.Slow(0)
 		harness.Await(t, "the node has the metadata log", func() bool { return !n.meta.Relearning() })
 		time.Sleep(1200 * time.Millisecond) // longer than the pause between two attempts to fetch lost rows
-		if len(n.nodes()) == 1 && !n.gaps.Outdated() {
+		if len(n.view.Nodes()) == 1 && !n.gaps.Outdated() {
 			t.Error("the node looks for its lost rows before it knows the other replicas")
 		}
 		n.following.Unlock()
@@ -438,7 +439,7 @@ func TestOldCopyOfOnlyReplica(t *testing.T) {
 		for range 2 {
 			b = d.resume(b, old)
 			harness.Await(t, "the node names the commands", func() bool {
-				waits := strings.Join(b.Refills.filler.Waits(), "")
+				waits := strings.Join(b.Refills.Filler.Waits(), "")
 				return strings.Contains(waits, "nodetool scrub k,") && strings.Contains(waits, "nodetool scrub system_auth,")
 			})
 			if got := refused(); got == 0 || got == fewKeys {
@@ -447,7 +448,7 @@ func TestOldCopyOfOnlyReplica(t *testing.T) {
 			old = d.stop(b)
 		}
 		b = d.resume(b, old)
-		d.must(errorOf(b.Tables.Scrub(t.Context(), admin.ScrubArguments{}, append(tablesOf(b.Schema(), "system_auth"), d.table))))
+		d.must(errorOf(b.Tables.Scrub(t.Context(), admin.ScrubArguments{}, append(localdata.TablesOf(b.Schema(), "system_auth"), d.table))))
 		d.awaitWhole(b)
 		harness.Await(t, "all reads work", func() bool { return refused() == 0 })
 	})
@@ -461,11 +462,11 @@ func TestReplaceBesideDead(t *testing.T) {
 		d.add()
 		d.add()
 		d.awaitUp()
-		harness.Await(t, "the cleanups end", func() bool { return len(d.nodes[0].metadata().Unclean) == 0 })
+		harness.Await(t, "the cleanups end", func() bool { return len(d.nodes[0].view.Metadata().Unclean) == 0 })
 		dead, down := d.nodes[3], d.nodes[4]
 		var keys []int
 		for k := range 200 {
-			if replicas := dead.state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))); ring.Has(replicas, dead.self.ID) && ring.Has(replicas, down.self.ID) {
+			if replicas := dead.view.State().Placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))); ring.Has(replicas, dead.self.ID) && ring.Has(replicas, down.self.ID) {
 				keys = append(keys, k)
 				d.put(k, k+1, 1, dead, down)
 			}
@@ -480,7 +481,7 @@ func TestReplaceBesideDead(t *testing.T) {
 		n, err := d.start(ctx, netip.MustParseAddrPort("127.0.0.1:0"), vfs.NewMem())
 		d.must(err)
 		d.replace = netip.AddrPort{}
-		if waits := strings.Join(n.Reporter.waits(), " "); !strings.Contains(waits, "nodetool removenode "+down.self.ID.String()) {
+		if waits := strings.Join(n.Reporter.Waits(), " "); !strings.Contains(waits, "nodetool removenode "+down.self.ID.String()) {
 			t.Errorf("the node says: %s", waits)
 		}
 		if slices.ContainsFunc(keys, func(k int) bool { _, err := d.read(n, k, cql.Quorum); return err == nil }) {

@@ -22,7 +22,7 @@ func TestTombstones(t *testing.T) {
 			var m request.Builder
 			m.Reset(table, key, token.Murmur3{}.Token(key))
 			m.Row(nil)
-			m.Cell(row.Cell{Column: 2, Timestamp: nodes[0].Timestamp(1), Local: 5000})
+			m.Cell(row.Cell{Column: 2, Timestamp: nodes[0].clock.TimestampAt(1), Local: 5000})
 			if err := nodes[0].Proxy.Write(t.Context(), []request.Mutation{m.Borrow()}, cql.WriteSimple, cql.All); err != nil {
 				t.Fatal(err)
 			}

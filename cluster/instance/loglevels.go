@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -78,9 +79,11 @@ func (l *logLevels) set(logger, level string) error {
 	return nil
 }
 
-// cassandraPackages maps Helenus packages to the Cassandra package names that operators use.
+// cassandraPackages maps Helenus packages to the Cassandra package names that operators use. A name that ends with a slash stands for all
+// packages in that folder.
 var cassandraPackages = map[string]string{
 	"cluster": "service", "cluster/admin": "tools", "cluster/internal/coordinator": "service", "cluster/internal/gossip": "gms", "cluster/hint": "hints",
+	"cluster/internal/part/": "service", "cluster/internal/ballots": "service",
 	"cluster/messaging": "net", "cluster/metadata": "schema", "cluster/internal/replica": "service", "cluster/ring": "locator", "cql/auth": "auth",
 	"cql/server": "transport", "planner/session": "cql3", "planner/exec": "cql3", "storage": "db", "storage/commitlog": "db.commitlog",
 	"storage/compaction": "db.compaction", "storage/internal/index": "index", "storage/sstable": "io.sstable",
@@ -122,7 +125,7 @@ func loggerOf(pc uintptr) string {
 	}
 	slash := strings.LastIndexByte(path, '/') + 1
 	name, _, _ := strings.Cut(path[slash:], ".")
-	if p := cassandraPackages[path[:slash]+name]; p != "" {
+	if p := cmp.Or(cassandraPackages[path[:slash]+name], cassandraPackages[path[:slash]]); p != "" {
 		return cassandraPackage + "." + p
 	}
 	return cassandraPackage

@@ -86,7 +86,7 @@ func (r *recovery) tryStart(ctx context.Context) error {
 	if o.Dir == "" {
 		return nil
 	}
-	if err := errors.Join(r.node.Inspector.Fits(o), r.node.Encryption.Rehearse(ctx, o.Encryption.Keys())); err != nil {
+	if err := errors.Join(r.node.Fits(o), r.node.Encryption.Rehearse(ctx, o.Encryption.Keys())); err != nil {
 		return err
 	}
 	for _, dir := range cfg.Archiving.RestoreDirs {

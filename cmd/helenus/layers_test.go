@@ -1,10 +1,14 @@
 package main
 
 import (
+	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -79,15 +83,104 @@ var allowedImports = map[string]string{
 		"cql/types parser planner planner/exec storage/merge storage/request storage/row storage/vfs storage/smallfile",
 	"cluster/internal/origin": "cluster/admin cluster/ring cql cql/schema internal/socket cql/token cql/types planner planner/exec storage/request " +
 		"storage/row",
-	"cluster": "cluster/admin cluster/history cql/statements cluster/checkup cluster/foreign cluster/hint cluster/internal/autorepair cluster/internal/clock " +
-		"cluster/internal/coordinator cluster/internal/gossip cluster/internal/handover cluster/internal/loop cluster/internal/mover " +
-		"cluster/internal/refill cluster/internal/replica cluster/internal/sampling cluster/internal/stuck " +
+	"cluster": "cluster/admin cluster/feed cluster/foreign cluster/hint cluster/internal/atrest cluster/internal/ballots " +
+		"cluster/internal/clock cluster/internal/coordinator cluster/internal/gossip cluster/internal/health cluster/internal/internode " +
+		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/loop cluster/internal/migrationbar " +
+		"cluster/internal/part/clients cluster/internal/part/clockwatch cluster/internal/part/feedhost cluster/internal/part/gossiper " +
+		"cluster/internal/part/handoff cluster/internal/part/healthwatch cluster/internal/part/lostrows cluster/internal/part/membership " +
+		"cluster/internal/part/proxy cluster/internal/part/repair cluster/internal/part/report cluster/internal/part/schemachange " +
+		"cluster/internal/part/tableops cluster/internal/part/truncation cluster/internal/part/txhost cluster/internal/part/viewbuild " +
+		"cluster/internal/peerevents cluster/internal/refill cluster/internal/replica cluster/internal/ringview cluster/internal/sampling " +
 		"cluster/internal/tableevents cluster/internal/tracing cluster/internal/transaction cluster/messaging cluster/metadata " +
-		"cluster/metrics cluster/ring cluster/stream cluster/system cql cql/guardrail internal/latency cql/schema cql/token cql/types " +
-		"internal/workers planner/exec storage storage/archive storage/arrivals storage/cdc storage/compaction storage/disks " +
-		"storage/folder storage/format storage/manifest storage/request storage/reserve storage/row storage/sampler " +
-		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs cluster/internal/atrest storage/crypt " +
-		"cluster/feed storage/notice cluster/internal/health storage/stall storage/offline storage/smallfile",
+		"cluster/ring cluster/stream cluster/system cql cql/schema cql/token planner/exec storage storage/compaction storage/crypt " +
+		"storage/disks storage/folder storage/format storage/manifest storage/notice storage/offline storage/request storage/reserve " +
+		"storage/row storage/smallfile storage/snapshot storage/sstable storage/stall storage/vfs",
+
+	"cluster/internal/part/clients": "cluster/admin cluster/internal/gossip cluster/internal/internode cluster/internal/lifetime " +
+		"cluster/internal/loop cluster/internal/needs cluster/internal/part/gossiper cluster/internal/ringview cluster/messaging " +
+		"cluster/metadata cluster/ring cql/schema",
+	"cluster/internal/part/clockwatch": "cluster/internal/clock cluster/internal/internode cluster/internal/loop cluster/internal/needs " +
+		"cluster/internal/ringview cluster/ring storage/vfs",
+	"cluster/internal/part/feedhost": "cluster/admin cluster/feed cluster/internal/clock cluster/internal/coordinator " +
+		"cluster/internal/internode cluster/internal/lifetime cluster/internal/loop cluster/internal/needs " +
+		"cluster/internal/part/healthwatch cluster/internal/part/membership cluster/internal/part/schemachange cluster/internal/ringview " +
+		"cluster/metadata cluster/ring cql cql/schema cql/token storage storage/format",
+	"cluster/internal/part/gossiper": "cluster/admin cluster/internal/clock cluster/internal/gossip cluster/internal/internode " +
+		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs cluster/internal/ringview cluster/metadata " +
+		"cluster/ring cql cql/guardrail cql/schema cql/token storage/format storage/row",
+	"cluster/internal/part/handoff": "cluster/admin cluster/hint cluster/internal/clock cluster/internal/coordinator " +
+		"cluster/internal/internode cluster/internal/loop cluster/internal/needs cluster/internal/replica cluster/internal/ringview " +
+		"cluster/ring cluster/system cql/schema storage/format storage/vfs",
+	"cluster/internal/part/healthwatch": "cluster/checkup cluster/internal/coordinator cluster/internal/health cluster/internal/internode " +
+		"cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/ring cql cql/schema storage " +
+		"storage/request storage/stall",
+	"cluster/internal/part/lostrows": "cluster/checkup cluster/internal/ballots cluster/internal/coordinator cluster/internal/handover " +
+		"cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/mover cluster/internal/needs " +
+		"cluster/internal/part/repair cluster/internal/peerevents cluster/internal/refill cluster/internal/ringview " +
+		"cluster/internal/tableevents cluster/messaging cluster/metadata cluster/ring cluster/stream cql/schema cql/token storage " +
+		"storage/compaction storage/row storage/snapshot storage/vfs",
+	"cluster/internal/part/membership": "cluster/admin cluster/hint cluster/internal/ballots cluster/internal/clock " +
+		"cluster/internal/coordinator cluster/internal/handover cluster/internal/internode cluster/internal/lifetime " +
+		"cluster/internal/localdata cluster/internal/loop cluster/internal/mover cluster/internal/needs cluster/internal/part/clients " +
+		"cluster/internal/part/gossiper cluster/internal/part/handoff cluster/internal/part/repair cluster/internal/part/viewbuild " +
+		"cluster/internal/peerevents cluster/internal/refill cluster/internal/replica cluster/internal/ringview cluster/messaging " +
+		"cluster/metadata cluster/ring cluster/stream cql/schema cql/token storage storage/vfs",
+	"cluster/internal/part/proxy": "cluster/internal/coordinator cluster/internal/localdata cluster/internal/migrationbar " +
+		"cluster/internal/needs cluster/internal/part/healthwatch cluster/internal/ringview cluster/internal/tracing " +
+		"cluster/internal/transaction cluster/metadata cluster/ring cluster/system cql cql/schema cql/token internal/latency planner/exec " +
+		"storage storage/request storage/row storage/sstable",
+	"cluster/internal/part/repair": "cluster/admin cluster/feed cluster/internal/autorepair cluster/internal/ballots " +
+		"cluster/internal/clock cluster/internal/coordinator cluster/internal/internode cluster/internal/lifetime " +
+		"cluster/internal/localdata cluster/internal/loop cluster/internal/needs cluster/internal/part/proxy cluster/internal/replica " +
+		"cluster/internal/ringview cluster/internal/tableevents cluster/messaging cluster/metadata cluster/ring cql cql/schema cql/token " +
+		"storage storage/arrivals storage/request storage/row storage/table storage/vfs",
+	"cluster/internal/part/report": "cluster/admin cluster/checkup cluster/hint cluster/history cluster/internal/atrest " +
+		"cluster/internal/clock cluster/internal/coordinator cluster/internal/gossip cluster/internal/handover cluster/internal/internode " +
+		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/mover cluster/internal/needs cluster/internal/part/clients " +
+		"cluster/internal/part/clockwatch cluster/internal/part/feedhost cluster/internal/part/gossiper cluster/internal/part/handoff " +
+		"cluster/internal/part/healthwatch cluster/internal/part/lostrows cluster/internal/part/membership cluster/internal/part/proxy " +
+		"cluster/internal/part/repair cluster/internal/part/tableops cluster/internal/part/viewbuild cluster/internal/refill " +
+		"cluster/internal/replica cluster/internal/ringview cluster/internal/tableevents cluster/internal/transaction cluster/messaging " +
+		"cluster/metadata cluster/metrics cluster/ring cluster/stream cluster/system cql cql/schema cql/statements cql/token " +
+		"internal/latency storage storage/cdc storage/compaction storage/disks storage/savedcache storage/sstable storage/table " +
+		"storage/vfs",
+	"cluster/internal/part/schemachange": "cluster/admin cluster/internal/clock cluster/internal/coordinator cluster/internal/health " +
+		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/migrationbar cluster/internal/needs " +
+		"cluster/internal/part/healthwatch cluster/internal/ringview cluster/internal/transaction cluster/metadata cluster/ring cql " +
+		"cql/schema storage storage/format",
+	"cluster/internal/part/tableops": "cluster/admin cluster/feed cluster/foreign cluster/internal/atrest cluster/internal/clock " +
+		"cluster/internal/coordinator cluster/internal/handover cluster/internal/lifetime cluster/internal/localdata " +
+		"cluster/internal/migrationbar cluster/internal/mover cluster/internal/needs cluster/internal/part/gossiper " +
+		"cluster/internal/part/lostrows cluster/internal/part/membership cluster/internal/part/repair cluster/internal/part/schemachange " +
+		"cluster/internal/part/viewbuild cluster/internal/refill cluster/internal/replica cluster/internal/ringview " +
+		"cluster/internal/tableevents cluster/metadata cluster/ring cql/schema cql/token storage storage/archive storage/cdc " +
+		"storage/compaction storage/disks storage/folder storage/format storage/manifest storage/row storage/snapshot storage/sstable " +
+		"storage/table storage/transfer storage/vfs",
+	"cluster/internal/part/truncation": "cluster/internal/coordinator cluster/internal/internode cluster/internal/lifetime " +
+		"cluster/internal/localdata cluster/internal/migrationbar cluster/internal/needs cluster/internal/replica " +
+		"cluster/internal/ringview cluster/internal/tableevents cluster/messaging cluster/metadata cluster/ring cql cql/schema storage " +
+		"storage/manifest",
+	"cluster/internal/part/txhost": "cluster/internal/coordinator cluster/internal/lifetime cluster/internal/needs " +
+		"cluster/internal/part/handoff cluster/internal/replica cluster/internal/ringview cluster/internal/transaction cluster/metadata " +
+		"cql/schema cql/token storage/request",
+	"cluster/internal/part/viewbuild": "cluster/internal/clock cluster/internal/lifetime cluster/internal/localdata " +
+		"cluster/internal/needs cluster/internal/part/proxy cluster/internal/ringview cluster/metadata cluster/ring cluster/system cql " +
+		"cql/schema cql/token storage storage/request storage/row",
+
+	"cluster/internal/ballots": "cluster/internal/coordinator cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
+		"cluster/internal/replica cluster/internal/ringview cluster/internal/tableevents cluster/ring cql/schema cql/token storage",
+	"cluster/internal/internode": "cluster/internal/coordinator cluster/internal/gossip cluster/messaging cluster/ring cql",
+	"cluster/internal/lifetime":  "internal/workers",
+	"cluster/internal/localdata": "cluster/admin cluster/internal/clock cluster/internal/needs cluster/internal/ringview cluster/metadata " +
+		"cluster/system cql cql/schema storage storage/compaction storage/snapshot storage/table",
+	"cluster/internal/migrationbar": "cluster/admin cluster/internal/needs cluster/internal/ringview cluster/metadata cql cql/schema " +
+		"storage/request",
+	"cluster/internal/needs": "",
+	"cluster/internal/peerevents": "cluster/internal/coordinator cluster/internal/localdata cluster/internal/needs " +
+		"cluster/internal/replica cluster/internal/ringview cluster/internal/tableevents cluster/ring cql/schema cql/token",
+	"cluster/internal/ringview": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/internal/needs " +
+		"cluster/metadata cluster/ring cql cql/schema cql/token storage/format",
+
 	"cluster/internal/health": "cluster/messaging cluster/metadata cql storage/stall",
 	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/internal/coordinator cluster/messaging cluster/metadata cluster/ring cql internal/redact " +
 		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
@@ -325,4 +418,112 @@ func TestLayers(t *testing.T) {
 			}
 		}
 	}
+}
+
+// partsFolder has the packages of a node's parts.
+const partsFolder = "cluster/internal/part/"
+
+// TestPartsAreListed checks that only the node and its parts import a part, and that the table in ARCHITECTURE.md names each part together
+// with the parts that it may import.
+func TestPartsAreListed(t *testing.T) {
+	page, err := os.ReadFile("../../ARCHITECTURE.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	listed := map[string]string{}
+	for _, row := range regexp.MustCompile("(?m)^\\| `part/(\\w+)` .*\\|(.*)\\|").FindAllStringSubmatch(string(page), -1) {
+		listed[row[1]] = strings.TrimSpace(row[2])
+	}
+	for pkg, allowed := range allowedImports {
+		var uses []string
+		for _, imported := range slices.Sorted(strings.FieldsSeq(allowed)) {
+			if name, ok := strings.CutPrefix(imported, partsFolder); ok {
+				uses = append(uses, "`"+name+"`")
+			}
+		}
+		name, isPart := strings.CutPrefix(pkg, partsFolder)
+		if got, ok := listed[name]; isPart && (!ok || got != strings.Join(uses, ", ")) {
+			t.Errorf("ARCHITECTURE.md must list the part %s as using %v", name, uses)
+		} else if !isPart && pkg != "cluster" && uses != nil {
+			t.Errorf("%s may import the parts %v", pkg, uses)
+		}
+		delete(listed, name)
+	}
+	for name := range listed {
+		t.Errorf("ARCHITECTURE.md lists the part %s, which does not exist", name)
+	}
+}
+
+// TestClusterOnlyAssembles keeps the parts of a node from growing back into the package cluster, around a struct that they all share.
+func TestClusterOnlyAssembles(t *testing.T) {
+	const most = 40
+	files := parsePackage(t, "cluster")
+	if len(files) > most {
+		t.Errorf("the package cluster has %d files, at most %d are allowed: move a concern to %s", len(files), most, partsFolder)
+	}
+	for name, fields := range structsOf(files) {
+		for _, f := range fields {
+			if embedded := strings.TrimPrefix(types.ExprString(f.Type), "*"); f.Names == nil && (embedded == "core" || embedded == "Node") {
+				t.Errorf("%s embeds %s, in place of naming what it needs", name, embedded)
+			}
+		}
+	}
+}
+
+// TestPartsGetAllOptions finds a forgotten option, such as a flag, whose zero value needs.All cannot tell from a given one.
+func TestPartsGetAllOptions(t *testing.T) {
+	want := map[string]int{}
+	for pkg, allowed := range allowedImports {
+		if !strings.Contains(allowed, "cluster/internal/needs") {
+			continue
+		}
+		for name, fields := range structsOf(parsePackage(t, pkg)) {
+			if strings.HasSuffix(name, "Options") {
+				want[filepath.Base(pkg)+"."+name] = (&ast.FieldList{List: fields}).NumFields()
+			}
+		}
+	}
+	for _, f := range parsePackage(t, "cluster") {
+		for n := range ast.Preorder(f) {
+			if given, ok := n.(*ast.CompositeLit); ok && given.Type != nil {
+				if name := types.ExprString(given.Type); len(given.Elts) < want[name] {
+					t.Errorf("the node sets %d of the %d fields of %s", len(given.Elts), want[name], name)
+				}
+			}
+		}
+	}
+}
+
+// parsePackage returns the files of a package that are not tests.
+func parsePackage(t *testing.T, pkg string) (files []*ast.File) {
+	names, _ := filepath.Glob(filepath.Join("..", "..", pkg, "*.go"))
+	for _, name := range names {
+		if strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		f, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, f)
+	}
+	if files == nil {
+		t.Fatalf("the package %s has no files", pkg)
+	}
+	return files
+}
+
+// structsOf returns the fields of each named struct type.
+func structsOf(files []*ast.File) map[string][]*ast.Field {
+	all := map[string][]*ast.Field{}
+	for _, f := range files {
+		for n := range ast.Preorder(f) {
+			if named, ok := n.(*ast.TypeSpec); ok {
+				if s, ok := named.Type.(*ast.StructType); ok {
+					all[named.Name.Name] = s.Fields.List
+				}
+			}
+		}
+	}
+	return all
 }

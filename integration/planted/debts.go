@@ -9,7 +9,7 @@ const (
 // debtBugs break the rule that a node removes only rows which their owners have received.
 var debtBugs = []bug{
 	{"owed: a cleanup removes owed rows", mover + "data.go", "metadata.Owed, metadata.Doubtful, metadata.Delivered", "metadata.Doubtful", handover, "TestLateDelivery"},
-	{"owed: a removal counts as a decommission", "cluster/membership_verbs.go", "if !mb.streamedOut.Load() {", "if false {", nodes, "TestRemovalIsNoDecommission"},
+	{"owed: a removal counts as a decommission", "cluster/internal/part/membership/verbs.go", "if !mb.streamedOut.Load() {", "if false {", nodes, "TestRemovalIsNoDecommission"},
 	{"owed: a removed node cleans up", mover + "data.go", " || s.IsOut(d.Self)", "", nodes, "TestCleanupOnRemovedNode"},
 	{"owed: rows of dead owners get no snapshot", mover + "data.go", "d.saveOwnerless(ctx, t)", "error(nil)", nodes, "TestCleanupBesideDownOwner"},
 	{"owed: tombstones are purged before the delivery", debts, "return len(s.Debts) > 0 &&", "return len(s.Debts) < 0 &&", handover, "TestLateDelivery"},

@@ -44,10 +44,10 @@ var overlaps = []overlap{
 		{importer, "if !viewsReady() {", "if false {"},
 		{importer, "publish := func(", "began := st.Schema()\npublish := func("},
 		{importer, "tr.host.Bringing(st.Schema())", "tr.host.Bringing(began)"},
-		{"cluster/viewbuilder.go", "for _, id := range vb.withViews(t.ID)[1:] {", "for _, v := range t.Views {\nid := v.ID"},
+		{"cluster/internal/part/viewbuild/viewbuilder.go", "for _, id := range vb.opts.Cluster.WithViews(t.ID)[1:] {", "for _, v := range t.Views {\nid := v.ID"},
 	}},
 	{"overlap: a statement that meets a DROP gets an internal error", "drop-table/(truncate|write)", "(truncate|write) fails without a clear reason", []edit{
-		{"cluster/core_tables.go", "case err == nil || !system.Stored(t) ||", "case t != nil || !system.Stored(t) ||"},
+		{"cluster/internal/localdata/tables.go", "case err == nil || !system.Stored(t) ||", "case t != nil || !system.Stored(t) ||"},
 	}},
 }
 

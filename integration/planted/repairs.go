@@ -2,7 +2,7 @@ package main
 
 const (
 	pins     = "cluster/internal/autorepair/pins.go"
-	pinning  = "cluster/repair_pins.go"
+	pinning  = "cluster/internal/part/repair/pins.go"
 	arrivals = "storage/arrivals/arrivals.go"
 	nodes    = "./cluster"
 	months   = "TestRepairedIsTrue"
@@ -15,16 +15,16 @@ var repairBugs = []bug{
 	{"repaired: a repair that began before the arrival ends a pin", pins, "if slices.Contains(pin.repairs, repair) {", "if pin != nil {", nodes, months},
 	{"repaired: the repair of one range ends a pin", pins, "pin.Ranges.Within(shared).Without(repaired)", "nil", nodes, months},
 	{"repaired: no repair ends a pin", pins, "if pin.arriving == 0 {", "if pin.arriving < 0 {", nodes, months},
-	{"repaired: a restart forgets the pins", pinning, "rs.pins.Load(rs.events.Pins())", "rs.pins.Load(nil)", nodes, "TestLossIsNotRepaired"},
-	{"repaired: refilled data count as repaired", pinning, "\treturn rs.distrust(t)\n", "\treturn nil\n", nodes, "TestLossIsNotRepaired"},
-	{"repaired: an incremental repair trusts imported SSTables", "cluster/repair_command.go", "case c.o.Full, c.allData:", "case c.o.Full:", nodes, "TestImportIsNotRepaired"},
+	{"repaired: a restart forgets the pins", pinning, ".pins.Load(rs.opts.Events.Pins())", ".pins.Load(nil)", nodes, "TestLossIsNotRepaired"},
+	{"repaired: refilled data count as repaired", pinning, "\treturn rs.opts.Retention.distrust(t)\n", "\treturn nil\n", nodes, "TestLossIsNotRepaired"},
+	{"repaired: an incremental repair trusts imported SSTables", "cluster/internal/part/repair/command.go", "case c.o.Full, c.allData:", "case c.o.Full:", nodes, "TestImportIsNotRepaired"},
 	{"repaired: an incremental repair overlooks an early purge", pinning, " || rs.mayHavePurgedEarly(id)", "", nodes, "TestIncrementalAfterEarlyPurge"},
-	{"repaired: a longer grace hides an early purge", pinning, "&& rs.ledger.ByTime(was)", "&& !rs.ledger.ByTime(was)", nodes, "TestIncrementalAfterEarlyPurge"},
+	{"repaired: a longer grace hides an early purge", pinning, "&& rt.ledger.ByTime(was)", "&& !rt.ledger.ByTime(was)", nodes, "TestIncrementalAfterEarlyPurge"},
 	{"repaired: a write overtakes its record on a full disk", "storage/essential.go", "p.waiting.Store(true)", "", "./storage", "TestEssentialWritesKeepOrder"},
-	{"repaired: backdated partitions are not compared", "cluster/repair_changes.go", "since, c.backdatedIn(t, all)", "since, nil", nodes, months},
+	{"repaired: backdated partitions are not compared", "cluster/internal/part/repair/changes.go", "since, c.backdatedIn(t, all)", "since, nil", nodes, months},
 	{"repaired: a baseline outlives the grace of a new tombstone", arrivals, "!b.mayPurge(cutoff)", "cutoff.Now > 0", "./storage", "TestArrivals"},
 	{"repaired: a baseline outlives the purge of a new tombstone", arrivals, "b.mayPurge(task.Cutoff) || ", "", "./storage", "TestArrivals"},
 	{"repaired: a hidden tombstone deletes a copied row on one replica", coordinator + "shadowed.go", "old && hasValues {", "old && hasValues && m == nil {", nodes, months},
 	{"repaired: a repair overlooks a missing file", "storage/sstable/missing.go", "name); !found {", "name); !found && r.Suspect() {", nodes, months},
-	{"repaired: the time of being off does not count", "cluster/repair_auto.go", "Trusted: rs.clock.Trusted,", "", nodes, "TestTimeOffCounts"},
+	{"repaired: the time of being off does not count", "cluster/internal/part/repair/auto.go", "Trusted: rs.opts.Clock.Trusted,", "", nodes, "TestTimeOffCounts"},
 }

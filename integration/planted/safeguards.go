@@ -62,10 +62,10 @@ var safeguards = []safeguard{
 		{"cluster/internal/replica/expiry.go", "if t == nil {\n\t\treturn l\n\t}", "if a != nil {\n\t\treturn l\n\t}"},
 	}},
 	{"week: a damaged SSTable stays", "damage", "ring:952 swap:660 damage:449", []edit{
-		{"cluster/refill_salvage.go", "if s.HasPeers() || !hopeless {", "if !s.HasPeers() && !hopeless {"},
+		{"cluster/internal/part/lostrows/salvage.go", "if s.opts.Cluster.HasPeers() || !hopeless {", "if !s.opts.Cluster.HasPeers() && !hopeless {"},
 	}},
 	{"week: the rows of a damaged SSTable are not fetched", "damage", "ring:670 stop:573 damage:665", []edit{
-		{"cluster/refill_salvage.go", "if !s.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"},
+		{"cluster/internal/part/lostrows/salvage.go", "if !s.opts.Cluster.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"},
 	}},
 	{"week: a node that joined with a slow clock repeats an old TRUNCATE", "latecomer", "ring:625 kill:509 replace:315 latecomer:406", []edit{
 		{"cluster/internal/tableevents/records.go", "if m.Epoch == 0 || firstStart.Epoch == 0 {", "if true {"},
@@ -75,9 +75,9 @@ var safeguards = []safeguard{
 	}},
 	{"week: a repair under a fast clock lets tombstones go", "leap,away", "ring:684 stall:0 repair:182 renumber:289 damage:69 baddisk:533 blackout:499 glitch:631 " +
 		"recreate:316 leap:288 fulldisk:310 leave:12 powercut:93 glitch:224 stop:140 away:650", []edit{
-		{"cluster/repair_command.go", "c.begun = c.rs.clock.Trusted()", "c.begun = c.rs.clock.Wall()"},
-		{"cluster/repair_replica.go", "begun.Before(note.Begun) {", "begun.Before(note.Begun) && false {"},
-		{"cluster/repair_replica.go", "if !known || !rs.loaded.Load() {", "if !known || true {"},
+		{"cluster/internal/part/repair/command.go", "c.begun = c.rs.opts.Clock.Trusted()", "c.begun = c.rs.opts.Clock.Wall()"},
+		{"cluster/internal/part/repair/replica.go", "begun.Before(note.Begun) {", "begun.Before(note.Begun) && false {"},
+		{"cluster/internal/part/repair/replica.go", "if !known {", "if !known || true {"},
 	}},
 	{"week: a failed write ends a node's part in the metadata log", "baddisk", "skewring:81 restart:136 baddisk:582", []edit{
 		{log + "stall.go", "\t\tm.wait(err)\n\t}\n\tm.stall.steps = append", "\t\tm.fail(err)\n\t\treturn\n\t}\n\tm.stall.steps = append"},
@@ -86,7 +86,7 @@ var safeguards = []safeguard{
 		{coordinator + "batch.go", "append(found[2:], c.self), cql.Two", "nil, cql.Two"},
 	}},
 	{"week: TRUNCATE fails on a full disk, and has truncated", "fulldisk", "alone:262 leap:903 readdress:848 fulldisk:505", []edit{
-		{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table, nil)"},
+		{"cluster/internal/part/truncation/truncate.go", "defer tr.opts.LendReserve(ids...)()", "_ = tr.opts.Engine.Truncate(table, nil)"},
 	}},
 	{"week: searches believe a damaged index file", "badindex", "alone:45 badindex:989", []edit{
 		{"storage/attached/pages.go", "if crc32.Update(w.Seed, castagnoli, b) != sum {", "if crc32.Update(w.Seed, castagnoli, b) != sum && len(b) == 0 {"},

@@ -118,7 +118,7 @@ var works = []work{
 
 	{command: "tablestats k", rule: listing},
 	{command: "compactionstats", rule: listing},
-	{command: "status", rule: listing, covers: "gossipLoad"},
+	{command: "status", rule: listing, covers: "GossipLoad"},
 	{command: "flush k t", before: writeRow, rule: listing, covers: "runMaintenance flushqueue.go"},
 	{
 		covers: "Compact runCleaner", rule: listing, once: true,
@@ -129,7 +129,7 @@ var works = []work{
 		},
 	},
 	{command: "snapshot k", rule: eachSSTable, once: true},
-	{command: "clearsnapshot --all", rule: eachSSTable, once: true, covers: "expireSnapshots"},
+	{command: "clearsnapshot --all", rule: eachSSTable, once: true, covers: "ExpireSnapshots"},
 
 	{statement: "CREATE INDEX classic ON k.t (a) USING 'legacy_local_table'", then: indexed("classic"), rule: linear, once: true, covers: "indexes.go schema.go"},
 	{statement: "SELECT * FROM k.t WHERE a = #"},
@@ -183,7 +183,7 @@ var works = []work{
 		command:   "repair --full k", rule: linear, once: true, // it waits for the move
 	},
 	{
-		covers: "repair_auto.go", rule: listing, once: true,
+		covers: "auto.go", rule: listing, once: true,
 		before: func(g *gauge) {
 			g.run("ALTER TABLE k.t WITH gc_grace_seconds = 6")
 			roundsOfChanges(g, 8)
@@ -211,7 +211,7 @@ var works = []work{
 	{statement: "BEGIN TRANSACTION LET x = (SELECT * FROM k.t WHERE k = # AND c = 0); IF x IS NOT NULL THEN UPDATE k.t SET b = 1 WHERE k = # AND c = 0; END IF COMMIT TRANSACTION"},
 	{command: "compact k t", rule: linear, once: true, covers: "Major"},
 	{statement: "TRUNCATE k.c", rule: eachSSTable, once: true},
-	{statement: "DROP TABLE k.t", rule: eachSSTable, once: true, covers: "truncate_drops.go"},
+	{statement: "DROP TABLE k.t", rule: eachSSTable, once: true, covers: "drops.go"},
 }
 
 // unmeasured says of each other kind of work why it needs no place in works.
@@ -225,12 +225,12 @@ var unmeasured = map[string]string{
 	"publishChanges archiver.Run start.go": "they follow the commit log",
 	"health.go":                            "it follows the number of nodes",
 	"saver.Run":                            "it follows the size of the caches",
-	"gossip_compatibility.go leaveWhenRemoved renewHeartbeat logWaits node_peers.go node_engine.go node.go": "they read no table",
-	"transactions.go tick keepPaxosSmall":  "they read only the state of transactions and of Paxos",
-	"outlastOlderPeers":                    "it asks each peer for its version, and reads no rows",
-	"refill.go dropAllForeign imports.run": "they run after a loss, an import or a move, and are made of Scrub, Cleanup and repair",
-	"settleDebts":                          "it runs after a hand-over without a copy, and is made of repair and Cleanup",
-	"encryption.go":                        "a new key changes every file, so its work must follow the size of the node; each SSTable is rewritten as by Upgrade",
+	"compatibility.go leaveWhenRemoved RenewHeartbeat LogWaits node_peers.go node_engine.go node_parts.go": "they read no table",
+	"transactions.go tick keepPaxosSmall":        "they read only the state of transactions and of Paxos",
+	"outlastOlderPeers":                          "it asks each peer for its version, and reads no rows",
+	"refill.go DropAllForeign importRepairs.Run": "they run after a loss, an import or a move, and are made of Scrub, Cleanup and repair",
+	"SettleDebts":                                "it runs after a hand-over without a copy, and is made of repair and Cleanup",
+	"encryption.go":                              "a new key changes every file, so its work must follow the size of the node; each SSTable is rewritten as by Upgrade",
 }
 
 // partOfNode matches the field by which a Node reaches a method of one of its parts.
@@ -257,7 +257,7 @@ func kindsOfWork(t *testing.T) map[string]string {
 				}
 			}
 		case *ast.CallExpr:
-			if callee := types.ExprString(n.Fun); !strings.HasSuffix(callee, ".bg.Go") && !strings.HasSuffix(callee, ".background.Go") {
+			if callee := strings.ToLower(types.ExprString(n.Fun)); !strings.HasSuffix(callee, ".bg.go") && !strings.HasSuffix(callee, ".life.go") {
 				return
 			}
 			if _, method, ok := strings.Cut(types.ExprString(n.Args[0]), "."); ok && !strings.Contains(method, " ") && method != "run" {

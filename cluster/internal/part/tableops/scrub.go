@@ -1,0 +1,92 @@
+package tableops
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/localdata"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/compaction"
+)
+
+// Scrub implements admin.Scrubber.
+func (ops *Service) Scrub(ctx context.Context, a admin.ScrubArguments, tables []*schema.Table) (all []admin.GivenUp, err error) {
+	m, err := ops.opts.Store.Compactions()
+	if err != nil {
+		return nil, err
+	}
+	known := sliceutil.Map(tables, ops.opts.Gaps.Of)
+	if !a.DryRun {
+		if err := ops.beginScrub(ctx, a, tables); err != nil {
+			return nil, err
+		}
+	}
+	for i, t := range tables {
+		var found []compaction.Damage
+		if a.DryRun {
+			found, err = m.Examine(ctx, t.ID)
+		} else {
+			found, err = ops.scrubTable(ctx, m, t, a.Jobs)
+		}
+		if err = ops.opts.Store.UnlessGone(t, err); err != nil {
+			return nil, err
+		}
+		if g := ops.givenUp(t, known[i], found); len(g.Partitions)+len(g.Ranges) > 0 {
+			all = append(all, g)
+		}
+	}
+	return all, nil
+}
+
+// beginScrub does what need not wait for the rewrite, which can take hours. It gives up the rows that are already known to be lost and that
+// no other node has, so that reads of their token ranges work again at once.
+func (ops *Service) beginScrub(ctx context.Context, a admin.ScrubArguments, tables []*schema.Table) (err error) {
+	if !a.NoSnapshot {
+		if err := ops.Snapshot(ctx, fmt.Sprintf("pre-scrub-%d", ops.opts.Engine.Snapshots().Stamp(time.Now())), false, 0, tables); err != nil {
+			return err
+		}
+	}
+	if a.KeepDoubtful {
+		err = ops.opts.Gaps.Spare(localdata.IDs(tables)...)
+	}
+	for _, t := range tables {
+		err = errors.Join(err, ops.opts.Salvager.GiveUp(t))
+	}
+	return err
+}
+
+func (ops *Service) scrubTable(ctx context.Context, m *compaction.Manager, t *schema.Table, jobs int) ([]compaction.Damage, error) {
+	defer ops.opts.Salvager.LeaveAlone(t)()
+	found, err := m.Scrub(ctx, t.ID, jobs)
+	for _, d := range found {
+		ops.opts.Log.Warn("A scrub has left out damaged partitions", slog.String("keyspace", t.Keyspace), slog.String("table", t.Name),
+			slog.Any("id", d.ID), slog.Any("lost", d.Lost))
+	}
+	if err == nil {
+		err = ops.opts.Salvager.GiveUp(t)
+	}
+	// Only a node without peers rebuilds its views. In a ring the lost rows are fetched from other replicas.
+	if err == nil && len(found) > 0 && !ops.opts.Cluster.HasPeers() {
+		err = ops.opts.Views.RenewViews(t)
+	}
+	return found, err
+}
+
+// givenUp describes the damage that a scrub has found in a table, and the gaps that the table had before.
+func (ops *Service) givenUp(t *schema.Table, gaps token.Ranges, found []compaction.Damage) admin.GivenUp {
+	by, g := ops.opts.Partitioner, admin.GivenUp{Keyspace: t.Keyspace, Table: t.Name, Partitions: map[string]int{}}
+	for _, d := range found {
+		g.Partitions[d.ID], gaps = d.Lost, token.Union(by, slices.Concat(d.Ranges, gaps)...)
+	}
+	for _, r := range gaps.Within(ops.opts.Salvager.Alone(t)) {
+		g.Ranges = append(g.Ranges, fmt.Sprintf("(%s,%s]", by.Format(r.Start), by.Format(r.End)))
+	}
+	return g
+}
