@@ -28,9 +28,9 @@ import (
 // everything in tables. Helenus keeps its metadata in a log instead. So a snapshot carries the metadata in two special SSTables, called
 // parcels, which only wrap the metadata's bytes.
 //
-// The parcel in system.peers (see localdata.NodeCarrier) holds the node's identity, the ring and the schema. The parcel in system_schema.keyspaces
-// (see localdata.SchemaCarrier) holds only the schema. The schema-only parcel is needed because tools leave out system.peers when they restore into
-// another cluster.
+// The parcel in system.peers (see localdata.NodeCarrier) holds the node's identity, the ring and the schema. The parcel in
+// system_schema.keyspaces (see localdata.SchemaCarrier) holds only the schema. The schema-only parcel is needed because tools leave out
+// system.peers when they restore into another cluster.
 
 // replacedName is the file in which a restore keeps the metadata log that it has replaced.
 const replacedName = metadataName + ".replaced"

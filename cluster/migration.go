@@ -44,9 +44,8 @@ type MigrationPort struct {
 // MigrationPort returns the port of an open node.
 func (n *Node) MigrationPort() MigrationPort {
 	return MigrationPort{
-		life: n.life, self: n.self, view: n.view, meta: n.meta, net: n.net, peers: n.peers, uuids: n.uuids, replica: n.replica,
-		coord: n.coord, bar: n.bar,
-		truncator: n.Truncator,
+		life: n.life, self: n.self, view: n.view, meta: n.meta, net: n.net, peers: n.peers,
+		uuids: n.uuids, replica: n.replica, coord: n.coord, bar: n.bar, truncator: n.Truncator,
 	}
 }
 

@@ -84,12 +84,9 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats
 		Engine: n.engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
 		Exists: func(id schema.UUID) bool { return n.Schema().ByID.Has(id) },
 	}
-	n.store = localdata.New(localdata.Options{
-		Cluster: n.view, Meta: n.meta, Clock: n.clock, Engine: n.engine,
-	})
+	n.store = localdata.New(localdata.Options{Cluster: n.view, Meta: n.meta, Clock: n.clock, Engine: n.engine})
 	n.viewRecords = viewbuild.NewRecords(viewbuild.RecordsOptions{
-		Cluster: n.view, Clock: n.clock, Engine: n.engine,
-		Log: n.opts.Log, Partitioner: n.opts.Partitioner,
+		Cluster: n.view, Clock: n.clock, Engine: n.engine, Log: n.opts.Log, Partitioner: n.opts.Partitioner,
 	})
 	n.retention.SavePinsIn(n.events)
 	n.engine.SetHooks(n.engineHooks())
@@ -122,9 +119,7 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats
 func (n *Node) engineHooks() storage.Hooks {
 	hooks := tableops.EngineHooks(tableops.HooksOptions{
 		Cluster: n.view, Engine: n.engine, Store: n.store, Gaps: n.gaps, Events: n.events, Settings: n.settings,
-		Salvager: n.salvager, ViewRecords: n.viewRecords,
-		Mounted: n.disks.mounted,
-		Log:     n.opts.Log, Snapshots: n.opts.Snapshots,
+		Salvager: n.salvager, ViewRecords: n.viewRecords, Mounted: n.disks.mounted, Log: n.opts.Log, Snapshots: n.opts.Snapshots,
 	})
 	hooks.Purging = func(t *schema.Table, timestamp int64) error {
 		return lostrows.NotePurge(n.life, n.events, t, timestamp)

@@ -23,12 +23,14 @@ import (
 func (n *Node) newPeers() *internode.Peers {
 	o := n.opts.Peers
 	p := &internode.Peers{Messenger: messaging.New(messaging.Options{
-		Address: n.opts.Internode, Limits: o.Limits, Dial: o.Dial, Distance: n.roster.distance, Compression: o.Compression, Encryption: o.Encryption, FlushLog: n.FlushLog,
+		Address: n.opts.Internode, Limits: o.Limits, Dial: o.Dial, Distance: n.roster.distance,
+		Compression: o.Compression, Encryption: o.Encryption, FlushLog: n.FlushLog,
 		HostAt: n.roster.hostAt, ClusterName: n.opts.ClusterName, Knocked: func(from netip.AddrPort, sameName bool) { n.meta.Knock(from, sameName) },
 		Log: n.opts.Log,
 	})}
 	p.Gossip = gossip.New(p.Messenger, gossip.Options{
-		Self: n.opts.Internode, Peers: n.roster.directory, Started: n.clock.Wall(), Hidden: true, PhiConvictThreshold: o.PhiConvictThreshold, Log: n.opts.Log,
+		Self: n.opts.Internode, Peers: n.roster.directory, Started: n.clock.Wall(),
+		Hidden: true, PhiConvictThreshold: o.PhiConvictThreshold, Log: n.opts.Log,
 		Distant: n.roster.hasSeveralDCs, Changed: n.peerChanged,
 		StateChanged: func(c gossip.Change) {
 			if !n.stage.reached(stageAssembled) {

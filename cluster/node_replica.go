@@ -31,11 +31,9 @@ func (n *Node) connect() (err error) {
 		return n.replica, n.coord
 	}
 	n.Hints = handoff.New(handoff.Options{
-		Self: n.self, Cluster: n.view, Net: n.net, Peers: n.peers, Clock: n.clock, Settings: n.settings, Folder: n.folder,
-		LastRan: n.lastRan,
-		Sender:  sender,
-		FS:      n.opts.FS, HintsDir: n.opts.hintsDir(), Keeper: n.opts.peers().Hints, Log: n.opts.Log,
-		NoHintsFor: n.opts.peers().NoHintsFor,
+		Self: n.self, Cluster: n.view, Net: n.net, Peers: n.peers, Clock: n.clock, Settings: n.settings,
+		Folder: n.folder, LastRan: n.lastRan, Sender: sender, FS: n.opts.FS, HintsDir: n.opts.hintsDir(),
+		Keeper: n.opts.peers().Hints, Log: n.opts.Log, NoHintsFor: n.opts.peers().NoHintsFor,
 	})
 	n.suspects = healthwatch.NewSuspects(healthwatch.SuspectsOptions{
 		Self: n.self, Cluster: n.view, Monitor: n.monitor, Stalls: n.disks.stalls,

@@ -199,7 +199,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/handover": "cluster/admin cluster/internal/autorepair cluster/internal/coordinator cluster/metadata cluster/ring cql/schema " +
 		"cql/token storage",
 	"cluster/internal/mover": "cluster/internal/coordinator cluster/internal/refill cluster/messaging cluster/metadata cluster/ring cluster/stream " +
-		"cql/schema cql/token storage storage/request storage/vfs",
+		"cql/schema cql/token storage storage/request storage/snapshot storage/vfs",
 	"cluster/internal/replica": "cluster/hint cluster/internal/coordinator cluster/internal/paxos cluster/internal/refill cluster/internal/stuck " +
 		"cluster/internal/transaction cluster/messaging cluster/ring cql cql/schema cql/token storage storage/answer storage/cdc " +
 		"cluster/internal/clock cluster/internal/tableevents storage/reading storage/request storage/row storage/sampler storage/sstable",

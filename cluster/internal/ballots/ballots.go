@@ -28,7 +28,8 @@ func (f *Fetcher) NoteBareJoin() error {
 	}
 	for name := range f.opts.Cluster.Schema().Keyspaces.Keys() {
 		if !schema.IsSystem(name) {
-			return errors.Join(f.opts.Events.Note(tableevents.JoinedBare, f.opts.Events.Mark(), schema.UUID{}), f.opts.Engine.Flush(f.opts.Life, localdata.EventsID))
+			return errors.Join(f.opts.Events.Note(tableevents.JoinedBare, f.opts.Events.Mark(), schema.UUID{}),
+				f.opts.Engine.Flush(f.opts.Life, localdata.EventsID))
 		}
 	}
 	return nil
@@ -53,7 +54,8 @@ func (f *Fetcher) FetchBallots(ctx context.Context) {
 			all = false
 		} else if err := f.fetchBallotsFrom(ctx, s, x); err != nil {
 			all = false
-			f.opts.Log.Warn("Cannot fetch the ballots of conditional writes; the next repair tries again", slog.Any("node", x.Internode), slog.Any("reason", err))
+			f.opts.Log.Warn("Cannot fetch the ballots of conditional writes; the next repair tries again",
+				slog.Any("node", x.Internode), slog.Any("reason", err))
 		} else {
 			f.gaveBallots.Store(x.ID, true)
 		}

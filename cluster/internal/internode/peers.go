@@ -49,7 +49,7 @@ type lateNetwork struct{ *Peers }
 // Handle sets the handler of one of the DataVerbs.
 func (l lateNetwork) Handle(v messaging.Verb, f messaging.Handler) {
 	if !slices.Contains(DataVerbs[:], v) {
-		panic(fmt.Sprintf("%v is missing in dataVerbs: nobody would answer it", v))
+		panic(fmt.Sprintf("%v is missing in DataVerbs: nobody would answer it", v))
 	}
 	l.late[v].Store(&f)
 }

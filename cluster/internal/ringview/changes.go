@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// Timing of a schema change.
+// Timing of a change of the metadata.
 const (
 	// ChangeTimeout is how long a change may wait for the majority that decides on it.
 	ChangeTimeout = 10 * time.Second
@@ -15,8 +15,6 @@ const (
 	CatchUpTimeout = 5 * time.Second
 	// ChangeAgain is the longest delay before retrying a change that lost a race.
 	ChangeAgain = 20 * time.Millisecond
-	// SickPeerTime is how long a change waits for a peer that cannot apply it. In that time the peer finds that it lacks the change.
-	SickPeerTime = 300 * time.Millisecond
 )
 
 // StalledError returns the error that refuses a request because the metadata log cannot be written. On this error, drivers try another

@@ -104,7 +104,7 @@ func (v *View) AwaitEpoch(epoch uint64, deadline time.Time, then func()) {
 func (v *View) WithViews(table schema.UUID) []schema.UUID {
 	ids := []schema.UUID{table}
 	if t := v.Schema().ByID.At(table); t != nil {
-		ids = sliceutil.Append(ids, t.Views, func(v *schema.Table) schema.UUID { return v.ID })
+		ids = sliceutil.Append(ids, t.Views, func(view *schema.Table) schema.UUID { return view.ID })
 	}
 	return ids
 }

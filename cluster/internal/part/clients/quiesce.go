@@ -25,7 +25,8 @@ func (cs *Service) QuiesceOthers(on bool) {
 	for _, x := range cs.opts.Cluster.Nodes() {
 		if x.ID != cs.opts.Self.ID && x.DC == cs.opts.Self.DC && cs.opts.Net.Alive(x) {
 			wg.Add(1)
-			cs.opts.Net.Call(x.Internode, messaging.Message{Verb: messaging.Quiesce, To: x.ID, Body: body, Timeout: quiesceTime}, func([]byte, error) { wg.Done() })
+			cs.opts.Net.Call(x.Internode, messaging.Message{Verb: messaging.Quiesce, To: x.ID, Body: body, Timeout: quiesceTime},
+				func([]byte, error) { wg.Done() })
 		}
 	}
 	wg.Wait()

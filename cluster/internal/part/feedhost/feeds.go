@@ -35,7 +35,8 @@ type Host struct {
 func (h *Host) newService() *feed.Service {
 	post := func(f func()) { h.loop.Post(f) }
 	return feed.New(h.loop, feed.Options{
-		Self: h.opts.Self.ID, State: h.opts.Cluster.Metadata, Placement: h.opts.Cluster.PlacementOf, Token: h.opts.Partitioner.Token, Alive: h.opts.Cluster.Alive, Trusted: h.opts.Clock.Trusted,
+		Self: h.opts.Self.ID, State: h.opts.Cluster.Metadata, Placement: h.opts.Cluster.PlacementOf,
+		Token: h.opts.Partitioner.Token, Alive: h.opts.Cluster.Alive, Trusted: h.opts.Clock.Trusted,
 		Table: func(id schema.UUID) *schema.Table { return h.opts.Cluster.Schema().ByID.At(id) },
 		Serving: func() bool {
 			return h.opts.Life.Err() == nil && !h.opts.Life.Drained() && !h.opts.Life.Retiring() && len(h.opts.Cluster.InRing().Tokens) > 0

@@ -120,7 +120,8 @@ func (gs *Gossiper) localGossipState() map[gossip.State]string {
 		netVersion, sstables = netVersion5, "big-oa"
 	}
 	return map[gossip.State]string{
-		gossip.Status: status, gossip.StatusWithPort: status, gossip.Schema: gs.opts.Cluster.Schema().Version.String(), gossip.DC: gs.opts.Self.DC, gossip.Rack: gs.opts.Self.Rack,
+		gossip.Status: status, gossip.StatusWithPort: status, gossip.Schema: gs.opts.Cluster.Schema().Version.String(),
+		gossip.DC: gs.opts.Self.DC, gossip.Rack: gs.opts.Self.Rack,
 		gossip.ReleaseVersion: cql.ReleaseVersion, gossip.NetVersion: netVersion, gossip.HostID: gs.opts.Self.ID.String(),
 		gossip.RPCAddress: gs.opts.Self.Native.Addr().String(), gossip.NativeAddressAndPort: gs.opts.Self.Native.String(),
 		gossip.SSTableVersions: sstables, gossip.Tokens: hiddenTokens,

@@ -39,7 +39,8 @@ type Service struct {
 // newFiller creates the refill.Filler, which fetches the rows that this node has lost.
 func (rf *Service) newFiller() *refill.Filler {
 	return refill.NewFiller(refill.Options{
-		Gaps: rf.opts.Gaps, Self: rf.opts.Self.ID, Engine: rf.opts.Engine, Coordinator: rf.opts.Coordinator, Alive: rf.opts.Cluster.Alive, Rejoin: rf.rejoin, Log: rf.opts.Log,
+		Gaps: rf.opts.Gaps, Self: rf.opts.Self.ID, Engine: rf.opts.Engine, Coordinator: rf.opts.Coordinator,
+		Alive: rf.opts.Cluster.Alive, Rejoin: rf.rejoin, Log: rf.opts.Log,
 		Placement: rf.opts.Cluster.PlacementOf,
 		Lost:      func(x *ring.Node) bool { return rf.opts.Cluster.Metadata().IsLost(x.ID) },
 		Others:    func() refill.Others { return rf.opts.NewPeerEvents() },
@@ -223,7 +224,8 @@ const (
 
 func (rf *Service) keepPaxosSmall() {
 	for rf.opts.Engine.HasFiles() && backoff.Sleep(rf.opts.Life, paxosLook) == nil {
-		err := rf.opts.Engine.Compactions().Rewrite(rf.opts.Life, localdata.PaxosID, 1, func(t *compaction.Table) bool { return time.Since(time.UnixMilli(t.CreationMs)) > paxosAge })
+		err := rf.opts.Engine.Compactions().Rewrite(rf.opts.Life, localdata.PaxosID, 1,
+			func(t *compaction.Table) bool { return time.Since(time.UnixMilli(t.CreationMs)) > paxosAge })
 		if err != nil && rf.opts.Life.Err() == nil {
 			rf.opts.Log.Warn("Expired Paxos state was not removed", slog.Any("reason", err))
 		}

@@ -111,7 +111,8 @@ func (s *Salvager) Alone(t *schema.Table) token.Ranges {
 	}
 	state := s.opts.Cluster.Metadata()
 	return p.Ranges(s.opts.Partitioner, func(replicas []*ring.Node) bool {
-		return ring.Has(replicas, s.opts.Self.ID) && sliceutil.All(replicas, func(n *ring.Node) bool { return n.ID == s.opts.Self.ID || state.IsLost(n.ID) })
+		return ring.Has(replicas, s.opts.Self.ID) &&
+			sliceutil.All(replicas, func(n *ring.Node) bool { return n.ID == s.opts.Self.ID || state.IsLost(n.ID) })
 	})
 }
 

@@ -81,9 +81,11 @@ func (mb *Service) newMoverData() *mover.Data {
 		},
 	})
 	return &mover.Data{
-		Self: mb.opts.Self.ID, Partitioner: mb.opts.Partitioner, State: mb.opts.Cluster.Metadata, Alive: mb.opts.Cluster.Alive, Engine: mb.opts.Engine, Coordinator: mb.opts.Coordinator,
+		Self: mb.opts.Self.ID, Partitioner: mb.opts.Partitioner, State: mb.opts.Cluster.Metadata,
+		Alive: mb.opts.Cluster.Alive, Engine: mb.opts.Engine, Coordinator: mb.opts.Coordinator,
 		Placement: mb.opts.Cluster.PlacementOf, Audit: mb.Debts.Audit, EndDoubt: mb.Debts.EndDoubt, Snapshot: mb.snapshotForGood,
-		Acceptor: mb.opts.Replica, Learner: func() mover.Learner { return mb.opts.NewPeerEvents() }, Gaps: mb.opts.Gaps, Streams: streams, Sessions: sessionsIn, Window: mb.opts.SweepWindow,
+		Acceptor: mb.opts.Replica, Learner: func() mover.Learner { return mb.opts.NewPeerEvents() },
+		Gaps: mb.opts.Gaps, Streams: streams, Sessions: sessionsIn, Window: mb.opts.SweepWindow,
 		Log:      mb.opts.Log,
 		Receipts: mover.Receipts{FS: mb.opts.FS, Dir: path.Join(mb.opts.Dir, receiptsDir)},
 	}

@@ -60,7 +60,8 @@ func (mb *Service) rebuildKeyspace(ctx context.Context, name string, ranges toke
 	what := &coordinator.Sweep{Pull: true, Window: mb.opts.SweepWindow}
 	for _, span := range p.Spans() {
 		sources := slices.DeleteFunc(slices.Clone(span.Replicas), func(x *ring.Node) bool {
-			return x.ID == mb.opts.Self.ID || !mb.opts.Cluster.Alive(x) || o.DataCenter != "" && x.DC != o.DataCenter || o.ExcludeLocalDC && x.DC == mb.opts.Self.DC ||
+			return x.ID == mb.opts.Self.ID || !mb.opts.Cluster.Alive(x) ||
+				o.DataCenter != "" && x.DC != o.DataCenter || o.ExcludeLocalDC && x.DC == mb.opts.Self.DC ||
 				len(o.Sources) > 0 && !slices.ContainsFunc(o.Sources, func(h string) bool { return ringview.IsNamed(x, h) })
 		})
 		among := mb.opts.Coordinator.PullFrom(sources)

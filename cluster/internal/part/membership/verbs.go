@@ -48,7 +48,8 @@ func (mb *Service) ResumeBootstrap(ctx context.Context) (resumed bool, err error
 		return false, nil
 	}
 	m.loop.Post(m.Resume)
-	if err := mb.opts.Cluster.AwaitMetadata(ctx, func(*metadata.State) bool { return !mb.opts.Cluster.Joining() }); err != nil || mb.opts.Cluster.Metadata().Node(mb.opts.Self.ID) != nil {
+	err = mb.opts.Cluster.AwaitMetadata(ctx, func(*metadata.State) bool { return !mb.opts.Cluster.Joining() })
+	if err != nil || mb.opts.Cluster.Metadata().Node(mb.opts.Self.ID) != nil {
 		return true, err
 	}
 	return true, errCancelled
@@ -176,7 +177,8 @@ func (mb *Service) checkReplicasRemain(force bool) error {
 	stranded := mb.opts.Cluster.CopyCheck(s.Meta).Stranded(s.Meta.ShiftsWithout(mb.opts.Self.ID))
 	near := sliceutil.Count(s.Topology.Nodes(), func(x *ring.Node) bool { return x.DC == mb.opts.Self.DC && len(x.Tokens) > 0 })
 	for name, p := range s.Placements.All() {
-		if p.Strategy.Kind == ring.Local || p.Strategy.Kind == ring.Everywhere || schema.IsSystem(name) && (s.Topology.Size() < 2 || !slices.Contains(stranded, name)) {
+		if p.Strategy.Kind == ring.Local || p.Strategy.Kind == ring.Everywhere ||
+			schema.IsSystem(name) && (s.Topology.Size() < 2 || !slices.Contains(stranded, name)) {
 			continue
 		}
 		nodes := s.Topology.Size()
@@ -236,7 +238,8 @@ func (mb *Service) RemoveDead(ctx context.Context, id schema.UUID, force bool) (
 		return "", err
 	}
 	warning = mb.warnOfLastCopies(id, keyspaces)
-	if err := mb.opts.Cluster.AwaitMetadata(ctx, func(s *metadata.State) bool { return !s.IsLost(id) }); err != nil || mb.opts.Cluster.Metadata().Node(id) == nil {
+	err = mb.opts.Cluster.AwaitMetadata(ctx, func(s *metadata.State) bool { return !s.IsLost(id) })
+	if err != nil || mb.opts.Cluster.Metadata().Node(id) == nil {
 		return warning, err
 	}
 	return "", errCancelled

@@ -73,7 +73,8 @@ func (c *repairCommand) writeJobs(ctx context.Context, jobs []*repairJob) *jobHi
 		last := j.session.ranges[len(j.session.ranges)-1]
 		rows = append(rows, c.jobRow(j, map[string]any{
 			"parent_id": c.id[:], "range_begin": c.rs.opts.Partitioner.Format(last.Start), "range_end": c.rs.opts.Partitioner.Format(last.End),
-			"coordinator": c.rs.opts.Self.Internode.Addr(), "coordinator_port": int32(c.rs.opts.Self.Internode.Port()), "participants": addresses, "participants_v2": names,
+			"coordinator": c.rs.opts.Self.Internode.Addr(), "coordinator_port": int32(c.rs.opts.Self.Internode.Port()),
+			"participants": addresses, "participants_v2": names,
 			"status": "STARTED", "started_at": time.Now(),
 		}))
 	}

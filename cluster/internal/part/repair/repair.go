@@ -81,7 +81,8 @@ func (rs *Service) Repair(o admin.RepairOptions, tables []*schema.Table) (int, e
 		o.DataCenters = []string{rs.opts.Self.DC}
 	}
 	if len(o.DataCenters) > 0 && !slices.Contains(o.DataCenters, rs.opts.Self.DC) {
-		return 0, admin.Failed("the local data center must be part of the repair; requested [%s] but DC is %s", strings.Join(o.DataCenters, ", "), rs.opts.Self.DC)
+		return 0, admin.Failed("the local data center must be part of the repair; requested [%s] but DC is %s",
+			strings.Join(o.DataCenters, ", "), rs.opts.Self.DC)
 	}
 	if o.PrimaryRange && (len(o.Hosts) > 0 || len(o.DataCenters) > 0 && !o.LocalDC) {
 		return 0, admin.Failed("Primary range repair should be performed on all nodes in the cluster.")

@@ -48,7 +48,8 @@ func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSessi
 		}
 		if err := c.sweep(ctx, left[:n], tally, func(s *repairSession) {
 			finished++
-			c.rs.addLine(c.run, "Repair session %s for range [%s] finished (progress: %d%%)", s.id.String(), strings.Join(c.texts(s.ranges), ", "), 100*finished/len(sessions))
+			c.rs.addLine(c.run, "Repair session %s for range [%s] finished (progress: %d%%)",
+				s.id.String(), strings.Join(c.texts(s.ranges), ", "), 100*finished/len(sessions))
 		}); err != nil {
 			return err
 		}

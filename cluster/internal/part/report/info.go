@@ -29,8 +29,10 @@ func (rep *Reporter) Info() (admin.Info, error) {
 		limit = int64(m.Sys)
 	}
 	i := admin.Info{
-		ID: rep.opts.Self.ID.String(), GossipActive: rep.opts.Gossiper.GossipRunning(), NativeActive: rep.opts.Clients.NativeRunning(), Generation: rep.opts.Life.Started().Unix(),
-		Uptime: int64(time.Since(rep.opts.Life.Started()).Seconds()), HeapUsed: int64(m.HeapAlloc), HeapMax: limit, DataCenter: rep.opts.Self.DC, Rack: rep.opts.Self.Rack,
+		ID: rep.opts.Self.ID.String(), GossipActive: rep.opts.Gossiper.GossipRunning(),
+		NativeActive: rep.opts.Clients.NativeRunning(), Generation: rep.opts.Life.Started().Unix(),
+		Uptime: int64(time.Since(rep.opts.Life.Started()).Seconds()), HeapUsed: int64(m.HeapAlloc),
+		HeapMax: limit, DataCenter: rep.opts.Self.DC, Rack: rep.opts.Self.Rack,
 	}
 	for _, t := range rep.opts.Cluster.InRing().Tokens {
 		i.Tokens = append(i.Tokens, rep.opts.Partitioner.Format(t))

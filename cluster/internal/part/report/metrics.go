@@ -30,7 +30,8 @@ var requestKinds = [proxy.Kinds]string{proxy.Reads: "Read", proxy.Scans: "RangeS
 func (rep *Reporter) Metrics() *metrics.Node {
 	now, engine := time.Now(), rep.opts.Engine.Stats()
 	m := &metrics.Node{
-		Cluster: rep.opts.Cluster.State().Cluster.Name, Self: metrics.Endpoint{Address: rep.opts.Self.Internode.Addr().String(), DC: rep.opts.Self.DC, Rack: rep.opts.Self.Rack},
+		Cluster:   rep.opts.Cluster.State().Cluster.Name,
+		Self:      metrics.Endpoint{Address: rep.opts.Self.Internode.Addr().String(), DC: rep.opts.Self.DC, Rack: rep.opts.Self.Rack},
 		PoolStats: rep.PoolStats(), Tables: rep.tableMetrics(now),
 	}
 	rep.nodeMetrics(m, &engine)

@@ -104,6 +104,7 @@ func (rep *Reporter) ProxyHistograms() admin.ProxyHistograms {
 		return distributed(rep.opts.Proxy.Times.Kinds[k].Distribution(), 1e3)
 	}
 	return admin.ProxyHistograms{
-		Read: micros(proxy.Reads), Write: micros(proxy.Writes), Range: micros(proxy.Scans), CASRead: micros(proxy.CasReads), CASWrite: micros(proxy.CasWrites),
+		Read: micros(proxy.Reads), Write: micros(proxy.Writes), Range: micros(proxy.Scans),
+		CASRead: micros(proxy.CasReads), CASWrite: micros(proxy.CasWrites),
 	}
 }

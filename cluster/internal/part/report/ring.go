@@ -93,6 +93,7 @@ func (rep *Reporter) Replicas(t *schema.Table, key string) ([]admin.Endpoint, er
 	if err != nil {
 		return nil, err
 	}
-	out := sliceutil.Append(nil, p.Replicas(rep.opts.Partitioner.Token(k)), func(x *ring.Node) admin.Endpoint { return endpoint(rep.opts.Cluster.Metadata().Shown(x)) })
+	out := sliceutil.Append(nil, p.Replicas(rep.opts.Partitioner.Token(k)),
+		func(x *ring.Node) admin.Endpoint { return endpoint(rep.opts.Cluster.Metadata().Shown(x)) })
 	return out, nil
 }

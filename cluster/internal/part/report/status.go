@@ -35,7 +35,8 @@ func (rep *Reporter) Status(keyspace string) (admin.Status, error) {
 		at := s.Meta.Shown(x).Internode
 		out.Members = append(out.Members, admin.Member{
 			Address: at.Addr().String(), Port: int(at.Port()), HostID: x.ID.String(), DataCenter: x.DC, Rack: x.Rack,
-			Up: rep.opts.Cluster.Alive(x), State: ringview.StateOf(s.Meta, x.ID), Load: rep.opts.Gossiper.LoadOf(x), Tokens: ringview.TokenCount(s.Meta, x), Owns: shares[x],
+			Up: rep.opts.Cluster.Alive(x), State: ringview.StateOf(s.Meta, x.ID),
+			Load: rep.opts.Gossiper.LoadOf(x), Tokens: ringview.TokenCount(s.Meta, x), Owns: shares[x],
 		})
 	}
 	slices.SortFunc(out.Members, func(a, b admin.Member) int { return compareAddresses(a.Address, b.Address) })

@@ -16,7 +16,8 @@ import (
 func (in *Inspector) Vitals(ctx context.Context) admin.ClusterVitals {
 	return admin.ClusterVitals{Nodes: sliceutil.Map(askAll[admin.Vitals](ctx, in, askVitals, vitalsTime), func(t told[admin.Vitals]) admin.NodeVitals {
 		v := admin.NodeVitals{
-			Address: t.node.Internode.Addr().String(), HostID: t.node.ID.String(), Self: t.node.ID == in.rep.opts.Self.ID, Silence: t.silence, Vitals: t.answer,
+			Address: t.node.Internode.Addr().String(), HostID: t.node.ID.String(),
+			Self: t.node.ID == in.rep.opts.Self.ID, Silence: t.silence, Vitals: t.answer,
 		}
 		if ahead, known := in.rep.opts.Clock.Offset(t.node.ID); v.Self || known && t.silence != admin.Down {
 			v.ClockAheadMS = new(ahead.Milliseconds())
@@ -31,7 +32,8 @@ func (in *Inspector) OwnVitals() admin.Vitals {
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
 	v := admin.Vitals{
-		Version: in.above.Version, At: now.UnixMilli(), Started: rep.opts.Life.Started().Unix(), Uptime: int64(now.Sub(rep.opts.Life.Started()).Seconds()), InMemory: in.above.InMemory,
+		Version: in.above.Version, At: now.UnixMilli(), Started: rep.opts.Life.Started().Unix(),
+		Uptime: int64(now.Sub(rep.opts.Life.Started()).Seconds()), InMemory: in.above.InMemory,
 		Heap: int64(memory.HeapAlloc), Memtables: rep.opts.Engine.Stats().MemtableBytes, MemoryLimit: in.above.MemoryLimit,
 		Encryption: rep.opts.Encryption.Summary(), BackupAge: in.above.BackupAge(),
 	}

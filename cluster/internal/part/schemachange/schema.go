@@ -27,6 +27,9 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 )
 
+// sickPeerTime is how long a change waits for a peer that cannot apply it. In that time the peer finds that it lacks the change.
+const sickPeerTime = 300 * time.Millisecond
+
 // Changer proposes changes of the schema, and builds the indexes that they add.
 type Changer struct {
 	opts Options
@@ -134,7 +137,7 @@ func (ss *Changer) AwaitPeers(epoch uint64) (warnings []string) {
 	var skipped []netip.AddrPort
 	begun := time.Now()
 	awaited := func(a netip.AddrPort) bool {
-		if slices.Contains(ss.opts.Monitor.Verdict().Skipped, a) && time.Since(begun) >= ringview.SickPeerTime {
+		if slices.Contains(ss.opts.Monitor.Verdict().Skipped, a) && time.Since(begun) >= sickPeerTime {
 			skipped = append(skipped, a)
 			return false
 		}
@@ -142,7 +145,7 @@ func (ss *Changer) AwaitPeers(epoch uint64) (warnings []string) {
 	}
 	late := ss.opts.Meta.Await(epoch, ss.opts.Cluster.LivePeers(), ss.opts.Coordinator.Timeouts().Misc, awaited)
 	if len(ss.opts.Monitor.Verdict().Skipped) > 0 { // a peer that seems down may still serve clients
-		_ = backoff.Sleep(ss.opts.Life, ringview.SickPeerTime-time.Since(begun))
+		_ = backoff.Sleep(ss.opts.Life, sickPeerTime-time.Since(begun))
 	}
 	if late = append(late, skipped...); len(late) > 0 {
 		return []string{fmt.Sprintf("The schema change is made, but was not seen by %v yet", late)}

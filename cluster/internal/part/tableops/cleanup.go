@@ -38,7 +38,8 @@ func (ops *Service) Cleanup(ctx context.Context, a admin.CleanupArguments, table
 		return "", admin.Failed("%v", err)
 	}
 	var kept []string
-	if own := ops.opts.Cluster.Metadata().Debts.Of(ops.opts.Self.ID); slices.ContainsFunc(keyspaces, func(name string) bool { return len(own[name]) > 0 }) {
+	own := ops.opts.Cluster.Metadata().Debts.Of(ops.opts.Self.ID)
+	if slices.ContainsFunc(keyspaces, func(name string) bool { return len(own[name]) > 0 }) {
 		// A failed delivery does not fail the cleanup, which then only keeps more rows.
 		if err := errors.Join(debts.Settle(ctx), debts.Restage(ctx, keyspaces, metadata.Released, metadata.Delivered)); err != nil {
 			kept = append(kept, "Handing them over has failed: "+err.Error()+".")

@@ -121,7 +121,8 @@ func (ops *Service) afterImport(ctx context.Context, t *schema.Table) (warning s
 // If the node later gained their token range, the deleted rows would come back.
 func (ops *Service) dropForeign(ctx context.Context, t *schema.Table) error {
 	brought := ops.opts.Events.Records().Millis(tableevents.Imported, t.ID)
-	if brought <= ops.opts.Events.Records().Millis(tableevents.ImportSorted, t.ID) || !ops.opts.Cluster.HasPeers() || len(ops.opts.Cluster.InRing().Tokens) == 0 {
+	if brought <= ops.opts.Events.Records().Millis(tableevents.ImportSorted, t.ID) ||
+		!ops.opts.Cluster.HasPeers() || len(ops.opts.Cluster.InRing().Tokens) == 0 {
 		return nil
 	}
 	ranges, found := ops.opts.MoverData.Foreign(t), false

@@ -62,12 +62,13 @@ func (tr *Truncator) TruncateAll(t *schema.Table, timeout time.Duration) error {
 	all := func(v messaging.Verb, body []byte, here func() error) error {
 		failed := make(chan error, len(live))
 		for _, x := range live {
-			tr.opts.Net.Call(x.Internode, messaging.Message{Verb: v, To: x.ID, Body: body, Timeout: timeout, Epoch: view.Epoch}, func(_ []byte, err error) {
-				if err != nil {
-					err = fmt.Errorf("/%v: %w", x.Internode, err)
-				}
-				failed <- err
-			})
+			tr.opts.Net.Call(x.Internode, messaging.Message{Verb: v, To: x.ID, Body: body, Timeout: timeout, Epoch: view.Epoch},
+				func(_ []byte, err error) {
+					if err != nil {
+						err = fmt.Errorf("/%v: %w", x.Internode, err)
+					}
+					failed <- err
+				})
 		}
 		err := here()
 		for range live {
@@ -111,7 +112,8 @@ func (tr *Truncator) truncationStep(ctx context.Context, body []byte, epoch uint
 	table, at := schema.UUID(body[1:]), int64(binary.BigEndian.Uint64(body[stepSize-8:]))
 	moment := tableevents.Moment{Generation: uint32(tr.opts.Cluster.Metadata().Generation), Epoch: epoch, Millis: at}
 	if body[0] == truncationBegins {
-		return errors.Join(tr.opts.Events.NoteMoment(tableevents.TruncationBegun, moment, table), tr.opts.Coordinator.BeginTruncation(ctx, tr.opts.Cluster.WithViews(table), at))
+		return errors.Join(tr.opts.Events.NoteMoment(tableevents.TruncationBegun, moment, table),
+			tr.opts.Coordinator.BeginTruncation(ctx, tr.opts.Cluster.WithViews(table), at))
 	}
 	tr.opts.Coordinator.EndTruncation(tr.opts.Cluster.WithViews(table), at)
 	if body[0] == truncationCompleted {
