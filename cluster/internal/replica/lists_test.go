@@ -47,14 +47,12 @@ func (n *node) startRunner() {
 	}
 }
 
+// obsoleteVotes lets compactions drop Paxos state, if only the test starts them. A background compaction cannot ask the world's clock.
 func (n *node) obsoleteVotes(t *schema.Table) func([]byte, *row.Row) bool {
-	if t.ID != paxosTable.ID || n.ring.lists == nil {
+	if t.ID != paxosTable.ID || n.ring.lists == nil && n.member == nil {
 		return nil
 	}
-	return func(_ []byte, x *row.Row) bool {
-		_, obsolete := n.replica.Voter().Obsolete(x)
-		return obsolete
-	}
+	return n.replica.Obsolete
 }
 
 // purgeVotes lets a node drop the states that it may.
