@@ -13,7 +13,7 @@ import (
 // exceptions are the adapters through which the network and the replica call what is created after them.
 // It also keeps Node from growing again: a new concern gets a type of its own.
 func TestNoPartHoldsNode(t *testing.T) {
-	const most = 70
+	const most = 65
 	files, _ := filepath.Glob("*.go")
 	positions, methods := token.NewFileSet(), 0
 	for _, name := range files {

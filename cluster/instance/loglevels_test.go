@@ -3,9 +3,14 @@ package instance
 import (
 	"bytes"
 	"log/slog"
+	"reflect"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/internal/ballots"
+	"github.com/helenusdb/helenus/cluster/internal/part/repair"
 )
 
 // TestLogLevels checks that a level applies only to the named package.
@@ -60,5 +65,14 @@ func TestTooManyLoggers(t *testing.T) {
 	}
 	if l.set("further", "WARN") == nil || l.set(rootLogger, "DEBUG") != nil || l.all()[rootLogger] != "DEBUG" {
 		t.Error("a change of a level is ignored without an error")
+	}
+}
+
+// TestPartsLogAsService checks that one logger of nodetool setlogginglevel covers a node and its parts.
+func TestPartsLogAsService(t *testing.T) {
+	for _, f := range []any{cluster.Open, repair.New, ballots.New} {
+		if got := loggerOf(reflect.ValueOf(f).Pointer()); got != "org.apache.cassandra.service" {
+			t.Errorf("a %T logs as %s", f, got)
+		}
 	}
 }

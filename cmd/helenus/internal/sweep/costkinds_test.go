@@ -119,7 +119,7 @@ var works = []work{
 	{command: "tablestats k", rule: listing},
 	{command: "compactionstats", rule: listing},
 	{command: "status", rule: listing, covers: "GossipLoad"},
-	{command: "flush k t", before: writeRow, rule: listing, covers: "runMaintenance flushqueue.go"},
+	{command: "flush k t", before: writeRow, rule: listing, covers: "limits.runMaintenance flushqueue.go"},
 	{
 		covers: "Compact runCleaner", rule: listing, once: true,
 		then: func(g *gauge) { // the flushes above have left five SSTables in one window
