@@ -101,3 +101,17 @@ func TestCachedPermissions(t *testing.T) {
 		contains(t, err, "no SELECT permission")
 	})
 }
+
+// TestNoDefaultAccountBesideFirstRole hides the first role from a starting node, as a new node does that has just taken the role's range.
+func TestNoDefaultAccountBesideFirstRole(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 1, withLogins+"superuser_name: admin\nsuperuser_password: admin\n")
+		s.Run(s.Login("admin"), "DELETE FROM system_auth.roles WHERE role = 'admin'")
+		check(t, s.Nodes[0].Kill())
+		check(t, s.Nodes[0].Start(t.Context()))
+		if _, err := s.Dial(0, client.Options{User: "cassandra", Password: "cassandra"}); err == nil {
+			t.Error("the default password logs in")
+		}
+	})
+}

@@ -143,6 +143,10 @@ func (m *Manager) ensureSuperuser(ctx context.Context, loopback bool) error {
 	if err != nil {
 		return err
 	}
+	// The first role can seem to be missing just after a new node has taken its range. The default account must not take its place.
+	if !ok && m.o.First.isOwn() {
+		return nil
+	}
 	if !ok {
 		rows, err := m.own.ask(ctx, "SELECT role FROM system_auth.roles LIMIT 1")
 		if err != nil || len(rows) > 0 {

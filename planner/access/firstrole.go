@@ -10,11 +10,16 @@ import (
 // FirstRole is a superuser that a cluster begins with, in place of the default one.
 type FirstRole struct{ Name, Password string }
 
+// isOwn reports whether the settings name another first role than the default account.
+func (r FirstRole) isOwn() bool {
+	return r.Password != "" && r != (FirstRole{defaultSuperuser, defaultSuperuser})
+}
+
 // ensureFirstRole creates the configured first superuser. It does so if there are no roles, or if the default account cassandra still has
 // its default password. It writes with the timestamp 1. That write overrides the default account, which has the timestamp 0. But it cannot
 // undo a change that a user has made.
 func (m *Manager) ensureFirstRole(ctx context.Context, first FirstRole) error {
-	if first.Password == "" || first == (FirstRole{defaultSuperuser, defaultSuperuser}) {
+	if !first.isOwn() {
 		return nil
 	}
 	standard, ok, err := m.role(ctx, defaultSuperuser)
