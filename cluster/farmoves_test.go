@@ -115,7 +115,8 @@ func movesOn(t *testing.T, nodes, tokens int) {
 	c.tune = func(o *Options) { o.NumTokens, o.Peers.Replace = tokens, dead.self.Internode }
 	c.costs("replace", trips, each+2*pairs, func() { c.add(0) })
 	dead = c.stop()
-	c.costs("removenode", trips, each+2*pairs, func() { c.must(errorOf(first.Members.RemoveNode(ctx, dead.self.ID.String()))) })
+	// Each receiver also asks each of its sources for the purge marks, after the copy.
+	c.costs("removenode", trips, each+3*pairs, func() { c.must(errorOf(first.Members.RemoveNode(ctx, dead.self.ID.String()))) })
 	for _, n := range c.nodes {
 		c.expect(n, rows)
 	}
