@@ -25,7 +25,7 @@ RELEASED ?= eac56afa 11f918d7
 # It also upgrades the running change feeds of these builds.
 WITH_FEEDS ?= 11f918d7 ba541cb4
 
-NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year model indexes powercuts sweep hurried abuse multiply instructions \
+NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year model indexes powercuts sweep hurried first-starts abuse multiply instructions \
 	clients tutorial sstables encryption stores feeds medusa migrate migrate-live versions alerts platforms kubernetes release-test
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
@@ -128,7 +128,7 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 	TEST_TIER=2 $(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
 
 ##@ Long campaigns of generated cases
-.PHONY: fuzz model indexes powercuts sweep hurried simulate simulate-large simulate-repair year simulate-migration badweek versions planted abuse multiply
+.PHONY: fuzz model indexes powercuts sweep hurried first-starts simulate simulate-large simulate-repair year simulate-migration badweek versions planted abuse multiply
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
@@ -144,6 +144,9 @@ powercuts: ## CUTS (20000) random power cuts of the storage engine, each opened 
 
 sweep: ## every kind of file with failing writes and damage, every pair of operations, and histories of the schema; CI runs a sample
 	cd cmd/helenus/internal/sweep && TEST_TIER=3 HELENUS_SWEEP=all $(GO) test -tags invariants -count=1 -timeout 0 -parallel 8
+
+first-starts: ## 300 seeds of new clusters whose nodes are stopped and killed, and must become ready by themselves
+	CGO_ENABLED=0 TEST_SEEDS=300 $(GO) test -trimpath -vet=off -tags invariants ./cmd/helenus/internal/firststart -count=1 -timeout 0 -v
 
 hurried: ## SHIFTS (300) seeds of an operator who changes the ring and the replication in a hurry, and must lose no row
 	CGO_ENABLED=0 TEST_SEEDS=$(SHIFTS) $(GO) test -trimpath -vet=off -tags invariants ./cmd/helenus/internal/sweep -run TestHurriedOperator -count=1 -timeout 0 -v

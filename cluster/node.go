@@ -26,6 +26,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/part/clients"
 	"github.com/helenusdb/helenus/cluster/internal/part/clockwatch"
 	"github.com/helenusdb/helenus/cluster/internal/part/feedhost"
+	"github.com/helenusdb/helenus/cluster/internal/part/founding"
 	"github.com/helenusdb/helenus/cluster/internal/part/gossiper"
 	"github.com/helenusdb/helenus/cluster/internal/part/handoff"
 	"github.com/helenusdb/helenus/cluster/internal/part/healthwatch"
@@ -115,6 +116,7 @@ type Node struct {
 	Hints         *handoff.Service
 	Clients       *clients.Service
 	Members       *membership.Service
+	Founding      *founding.Service
 	Refills       *lostrows.Service
 	Repairs       *repair.Service
 	Tables        *tableops.Service

@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/part/clients"
 	"github.com/helenusdb/helenus/cluster/internal/part/clockwatch"
 	"github.com/helenusdb/helenus/cluster/internal/part/feedhost"
+	"github.com/helenusdb/helenus/cluster/internal/part/founding"
 	"github.com/helenusdb/helenus/cluster/internal/part/gossiper"
 	"github.com/helenusdb/helenus/cluster/internal/part/healthwatch"
 	"github.com/helenusdb/helenus/cluster/internal/part/lostrows"
@@ -171,6 +172,10 @@ func (n *Node) assembleUpkeep() {
 		Clients: n.Clients, Gossiper: n.Gossiper, Hints: n.Hints, Views: n.Views, Distance: n.roster.distance,
 		NewPeerEvents: newPeerEvents, Whole: whole, Dir: n.opts.Dir, FS: n.opts.FS, JoinerPatience: n.opts.peers().JoinerPatience,
 		Log: n.opts.Log, Partitioner: n.opts.Partitioner, Streams: n.opts.Streams, SweepWindow: n.opts.sweepWindow(),
+	})
+	n.Founding = founding.New(founding.Options{
+		Life: n.life, Cluster: n.view, Meta: n.meta, Peers: n.peers, UUIDs: n.uuids, Coordinator: n.coord,
+		Log: n.opts.Log, Partitioner: n.opts.Partitioner, SweepWindow: n.opts.sweepWindow(),
 	})
 	n.Feeds = feedhost.New(feedhost.Options{
 		Life: n.life, Self: n.self, Cluster: n.view, Meta: n.meta, Net: n.net, Peers: n.peers, Clock: n.clock,

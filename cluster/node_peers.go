@@ -131,6 +131,7 @@ func (n *Node) serve() {
 	n.Health.Start()
 	n.Gossiper.GossipStates()
 	n.life.Go(n.Gossiper.GossipLoad)
+	n.life.Go(n.Gossiper.WarnWhileUnreached)
 	n.life.Go(n.Reporter.LogWaits)
 	defer p.Gossip.Return()
 	n.life.Go(func() {

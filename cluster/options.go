@@ -64,6 +64,8 @@ type Options struct {
 	ScanCores int
 	// ChecksLogins is set if clients must log in, so that the rows of system_auth decide who gets access.
 	ChecksLogins bool
+	// HasInitFiles makes a cluster that this node founds wait for its init files (see Node.Founding).
+	HasInitFiles bool
 	// MaterializedViews allows clients to create materialized views.
 	MaterializedViews bool
 	// DefaultIndex is the class of an index created without USING. Empty means a regular index.

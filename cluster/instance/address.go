@@ -40,15 +40,21 @@ func Resolve(host string, port int) (netip.AddrPort, error) {
 // Outward returns an IPv4 address of this machine that other machines can reach, or the loopback address if there is none. A server that
 // listens on all addresses must advertise such an address, because drivers connect to the address in system.local.
 func Outward() string {
-	addrs, err := net.InterfaceAddrs()
-	if err == nil {
-		for _, a := range addrs {
-			if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().Is4() && p.Addr().IsGlobalUnicast() {
-				return p.Addr().String()
-			}
-		}
+	if own := Networks(); len(own) > 0 {
+		return own[0].Addr().String()
 	}
 	return "127.0.0.1"
+}
+
+// Networks returns the IPv4 addresses of this machine that other machines can reach, each with the size of its network.
+func Networks() (own []netip.Prefix) {
+	addrs, _ := net.InterfaceAddrs() // without that list, only the loopback address is known
+	for _, a := range addrs {
+		if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().Is4() && p.Addr().IsGlobalUnicast() {
+			own = append(own, p)
+		}
+	}
+	return own
 }
 
 // This method opens a TCP port. The parameters portFlag and addressFlag are the names of the flags that set the port and the address. The
@@ -58,13 +64,17 @@ func (f *Options) listen(at, portFlag, addressFlag string) (net.Listener, error)
 		return f.Listen(at)
 	}
 	l, err := net.Listen("tcp", at)
+	return l, f.explainListen(err, at, portFlag, addressFlag)
+}
+
+func (f *Options) explainListen(err error, at, portFlag, addressFlag string) error {
 	switch {
 	case portIsTaken(err):
-		return nil, fmt.Errorf("%s is in use by another process: stop that one, or give %s to use another port: %w", at, f.name(portFlag), syscall.EADDRINUSE)
+		return fmt.Errorf("%s is in use by another process: stop that one, or give %s to use another port: %w", at, f.name(portFlag), syscall.EADDRINUSE)
 	case IsForeignAddress(err):
-		return nil, fmt.Errorf("%s is not an address of this machine: give one with %s", at, f.name(addressFlag))
+		return fmt.Errorf("%s is not an address of this machine: give one with %s", at, f.name(addressFlag))
 	case errors.Is(err, os.ErrPermission):
-		return nil, fmt.Errorf("%s is a port that only root may use: give %s to use another one", at, f.name(portFlag))
+		return fmt.Errorf("%s is a port that only root may use: give %s to use another one", at, f.name(portFlag))
 	}
-	return l, err
+	return err
 }

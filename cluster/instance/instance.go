@@ -25,6 +25,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration"
 	"github.com/helenusdb/helenus/internal/redact"
+	"github.com/helenusdb/helenus/internal/socket"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -48,6 +49,8 @@ type Options struct {
 	NewCluster bool
 	// Rejoins says that a cluster has just removed this node, which now starts with a new folder. It joins the cluster that calls it.
 	Rejoins bool
+	// HasInitFiles makes a cluster that this node founds wait until the caller reports to Node.Founding that the init files are done.
+	HasInitFiles bool
 	// Listen opens a port. If it is nil, net.Listen is used. Listen is called for the client port each time the CQL server starts. Until
 	// that call, the embedding program must refuse clients.
 	Listen func(address string) (net.Listener, error)
@@ -145,11 +148,10 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 		// The port is bound before the node is opened, for two reasons. First, a port that is in use then makes the start fail early,
 		// without leaving a half-initialized data folder. Second, the node needs the actual port number for system.local.
 		t.open = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
-		if t.listener, err = f.listen(native.String(), "port", "listen-address"); err != nil {
-			return nil, err
+		if t.reserved, err = socket.Reserve(native); err != nil {
+			return nil, f.explainListen(err, native.String(), "port", "listen-address")
 		}
-		t.stopRefusing = TurnAway(t.listener.(*net.TCPListener))
-		t.address = netip.AddrPortFrom(native.Addr(), uint16(t.listener.Addr().(*net.TCPAddr).Port))
+		t.address = t.reserved.Address
 	}
 	r := &Instance{log: log, native: t, memory: f.Memory, nativeDisabled: !cfg.Clients.Start, stop: func() {}, accepting: make(chan struct{})}
 	if err := r.open(ctx, cfg, f, b); err != nil {
@@ -299,6 +301,15 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	}
 	// The node joins the ring only after the admin endpoint has started, so that nodetool can show the progress.
 	return r.Node.Members.EnterRing(ctx)
+}
+
+// EnsureLogins creates the first role if the cluster has none. It returns false while the nodes that hold the roles do not answer.
+func (r *Instance) EnsureLogins(ctx context.Context) bool {
+	if !r.native.makesFirstRole {
+		return true
+	}
+	done, _ := r.native.roles.EnsureSuperuser(ctx, true) // the launch reports the errors that last
+	return done
 }
 
 // Accept begins to serve clients.

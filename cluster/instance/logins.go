@@ -46,7 +46,7 @@ func startLogins(
 			"Set authorizer: CassandraAuthorizer")
 	}
 	native.superuser = cfg.Superuser.Name
-	if !f.NoDefaultRole || cfg.Superuser.Password != "" {
+	if native.makesFirstRole = !f.NoDefaultRole || cfg.Superuser.Password != ""; native.makesFirstRole {
 		done, err := roles.EnsureSuperuser(ctx, native.address.Addr().IsLoopback() || f.Insecure || !password)
 		if err != nil {
 			return err

@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/socket"
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/planner/session"
 	"github.com/helenusdb/helenus/storage/crypt"
@@ -44,17 +45,17 @@ type nativeTransport struct {
 	recent    recentLog
 	levels    *logLevels   // nil if the log belongs to an embedding program
 	certs     *clientCerts // nil when nothing is encrypted
+	// makesFirstRole is set if the node creates the first role of a cluster that has none.
+	makesFirstRole bool
 	// adminCerts holds the certificates of the admin endpoint. It is nil if that endpoint is not encrypted.
 	adminCerts *clientCerts
 	log        *slog.Logger
 	failed     chan error // receives the error of an unexpected stop
 
-	mu longlock.Mutex // held while the CQL server is turned on or off; guards the next four fields
-	// This listener keeps the client port bound between Launch and the first call of Start. During that time it refuses all connections.
-	// The field is nil afterwards.
-	listener     net.Listener
-	stopRefusing func()
-	serving      sync.WaitGroup
+	mu longlock.Mutex // held while the CQL server is turned on or off; guards the next three fields
+	// reserved keeps the client port between Launch and the first call of Start, and is nil afterwards.
+	reserved *socket.Reservation
+	serving  sync.WaitGroup
 	// This listener accepts the console's in-memory connections to the running server. It is nil until the console first connects.
 	pipes  *faultnet.Pipes
 	server atomic.Pointer[server.Server] // nil while the CQL server is off
@@ -70,15 +71,9 @@ func (t *nativeTransport) Start() error {
 	if t.Running() {
 		return nil
 	}
-	l := t.listener
-	if l != nil {
-		t.stopRefusing()
-		t.listener = nil
-	} else {
-		var err error
-		if l, err = t.open(t.address.String()); err != nil {
-			return err
-		}
+	l, err := t.listenLocked()
+	if err != nil {
+		return err
 	}
 	// This map says, for each listener, whether TLS is optional on its port.
 	ports := map[net.Listener]bool{l: t.certs != nil && (t.certs.optional || t.tlsPort != 0)}
@@ -104,6 +99,14 @@ func (t *nativeTransport) Start() error {
 		})
 	}
 	return nil
+}
+
+func (t *nativeTransport) listenLocked() (net.Listener, error) {
+	if r := t.reserved; r != nil {
+		t.reserved = nil
+		return r.Listen()
+	}
+	return t.open(t.address.String())
 }
 
 // This method opens an in-memory connection to the running CQL server, on behalf of a user of the web console. The parameter "from" is
@@ -166,8 +169,9 @@ func (t *nativeTransport) end(how func(*server.Server) error) error {
 func (t *nativeTransport) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.listener != nil {
-		_ = t.listener.Close() // nobody has used it
+	if t.reserved != nil {
+		t.reserved.Close()
+		t.reserved = nil
 	}
 }
 

@@ -96,7 +96,7 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 		Tuning:    maps.Clone(cfg.Tuning),
 	}
 	o.ScanCores = int(max(b.work/longReadCost, 1)) + 1
-	o.KeepTokens, o.FailWrites = f.KeepTokens, f.FailWrites
+	o.KeepTokens, o.FailWrites, o.HasInitFiles = f.KeepTokens, f.FailWrites, f.HasInitFiles
 	o.ChecksLogins = cfg.Authenticator != "AllowAllAuthenticator"
 	o.Tables, o.TraceTTL = cfg.Tables, cfg.Clients.TraceTTL
 	o.Storage.Guardrails = guardrail.New(cfg.Guardrails, log)

@@ -60,7 +60,7 @@ func (r *Ring) takePort(host string, number int) (*port, error) {
 		return nil, err
 	}
 	p := &port{address: l.Addr().(*net.TCPAddr), l: l.(*net.TCPListener)}
-	p.end = instance.TurnAway(p.l)
+	p.end = turnAway(p.l)
 	return p, nil
 }
 
@@ -134,7 +134,7 @@ func (g *guest) Close() error {
 	g.accepting.Lock()
 	defer g.accepting.Unlock()
 	err = errors.Join(err, g.port.l.SetDeadline(time.Time{}))
-	g.port.end = instance.TurnAway(g.port.l)
+	g.port.end = turnAway(g.port.l)
 	return err
 }
 

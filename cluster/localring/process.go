@@ -18,12 +18,15 @@ type Process struct {
 	*instance.Instance
 	// Peers carries the connections with other nodes, and Clients those with clients. The caller wraps its listeners in them.
 	Peers, Clients *faultnet.Network
-	dead           atomic.Bool
+	// Open takes the launched node to the point where it serves clients. NewProcess sets it to accept them at once.
+	Open func(context.Context, *instance.Instance) error
+	dead atomic.Bool
 }
 
 // NewProcess returns a process that has not started yet.
 func NewProcess(dial dialer.Func) *Process {
-	return &Process{Peers: faultnet.New(dial), Clients: faultnet.New(dial)}
+	accept := func(_ context.Context, run *instance.Instance) error { return run.Accept() }
+	return &Process{Open: accept, Peers: faultnet.New(dial), Clients: faultnet.New(dial)}
 }
 
 // Launch starts the node, and returns when it serves clients. It sets the option Dial.
@@ -33,7 +36,7 @@ func (p *Process) Launch(ctx context.Context, cfg *config.Config, o *instance.Op
 	if err != nil {
 		return err
 	}
-	if err := run.Accept(); err != nil {
+	if err := p.Open(ctx, run); err != nil {
 		return errors.Join(err, run.Close())
 	}
 	p.Instance = run

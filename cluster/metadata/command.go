@@ -91,18 +91,23 @@ type Register struct {
 	Again bool `json:"again,omitempty"`
 	// Format is the newest storage format that the node supports. Releases whose format is 2 or lower do not set it.
 	Format format.Version `json:"format,omitempty"`
-	// SettlesDebts says that the node keeps and delivers the rows that it owes. Older versions ignore this field and the next two.
+	// SettlesDebts says that the node keeps and delivers the rows that it owes. Older versions ignore this field and the next three.
 	SettlesDebts bool `json:"settles_debts,omitempty"`
 	// Bare says that a new node copies nothing although the cluster may have data.
 	Bare bool `json:"bare,omitempty"`
 	// Report, unless nil, replaces the node's debts.
 	Report *DebtReport `json:"report,omitempty"`
+	// Init, unless empty, is the stage that the node's init files have reached.
+	Init InitStage `json:"init,omitempty"`
 
 	// This flag is set if the node is registered without tokens, and enters the ring only later.
 	outside bool
 }
 
 func (r *Register) String() string {
+	if r.Init != "" {
+		return fmt.Sprintf("the init files of node %s reach the stage %q", r.Node.ID, r.Init)
+	}
 	if r.Report != nil {
 		return fmt.Sprintf("node %s reports what it owes", r.Node.ID)
 	}
@@ -289,6 +294,7 @@ func (r *Register) apply(s *State) error {
 		s.oweAfterEntry(before, r)
 	}
 	r.Report.apply(s, n.ID)
+	s.advanceInit(n.ID, r.Init)
 	return nil
 }
 

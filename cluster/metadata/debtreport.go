@@ -35,21 +35,11 @@ func (r *DebtReport) apply(s *State, holder schema.UUID) {
 	s.markAudited(holder)
 }
 
-// ReportDebts puts this node's report into the log, as a command with the given id. The report travels in a Register that repeats the
-// node's addresses. Every version understands that command, so debts need no new format and keep no node from a downgrade.
+// ReportDebts puts this node's report into the log, as a command with the given id.
 func (s *Service) ReportDebts(ctx context.Context, id schema.UUID, report *DebtReport) error {
-	self, r := s.State().Node(s.HostID()), *s.Registration()
-	if self == nil {
-		return ErrRemoved
-	}
-	r.Again, r.Node.Rack, r.Report = true, self.Rack, report
-	switch o, err := s.Propose(ctx, &Command{ID: id, Register: &r}); {
-	case err != nil:
-		return err
-	case o.Refused != "":
-		return errors.New(o.Refused)
-	case report.outdated(s.State()):
+	err := s.registerAgain(ctx, id, func(r *Register) { r.Report = report })
+	if err == nil && report.outdated(s.State()) {
 		return ErrShifted
 	}
-	return nil
+	return err
 }

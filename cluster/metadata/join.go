@@ -20,6 +20,8 @@ const (
 	// patientRounds is the number of rounds for which a joining node waits for a silent member. After that, the joining node assumes that
 	// the member holds data and is at the address recorded in the log.
 	patientRounds = 10
+	// addressPatience is how long a new node waits for the member whose address it has got to come back at another one.
+	addressPatience = 20 * time.Second
 )
 
 // Join rejoins the node's cluster, joins the cluster of its seeds, or founds a new cluster. It calls the callback "done" once the node is
@@ -104,7 +106,7 @@ func (m *Machine) enter(s *search, c *census) {
 	holder := slices.IndexFunc(c.Nodes, func(n NodeRecord) bool { return n.Internode == own })
 	switch {
 	case holder >= 0 && m.opts.Replace != own && !slices.Contains(named, c.Nodes[holder].ID):
-		s.done(fmt.Errorf("%w It is %v. If that node has lost its folder, start this one with --replace-address %v. Otherwise give this one "+
+		m.awaitAddress(s, fmt.Errorf("%w It is %v. If that node has lost its folder, start this one with --replace-address %v. Otherwise give this one "+
 			"another address, or run nodetool removenode %v, and then start this one with --seeds %v",
 			addressTaken(own), c.Nodes[holder].ID, own, c.Nodes[holder].ID, c.seed))
 	case m.opts.JoinWithoutData && !m.opts.StayOutside && !replaces:
@@ -125,6 +127,21 @@ func (m *Machine) enter(s *search, c *census) {
 		m.register(s, c.seed, c.discovery)
 	default:
 		m.register(s, c.seed, c.discovery)
+	}
+}
+
+// awaitAddress puts off the refusal of a node that has a member's address. A container engine hands out addresses in the order in which
+// the containers start, so the member may be about to come back at another address.
+func (m *Machine) awaitAddress(s *search, refusal error) {
+	now := m.env.Now()
+	if s.blocked.IsZero() {
+		s.blocked = now
+		m.opts.Log.Warn(fmt.Sprintf("Waiting up to %v for the member that had this address to come back at another one", addressPatience))
+	}
+	if now.Sub(s.blocked) < addressPatience {
+		m.again(s)
+	} else {
+		s.done(refusal)
 	}
 }
 

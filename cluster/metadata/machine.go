@@ -77,6 +77,8 @@ type Options struct {
 	StayInDefaultRack bool
 	// ChecksLogins says that clients log in, so that the cluster needs its roles.
 	ChecksLogins bool
+	// HasInitFiles makes a cluster that this node founds begin at the stage InitStatements.
+	HasInitFiles bool
 	// HasData reports whether this node may hold data that a new node must copy.
 	HasData func(*schema.Snapshot) bool
 	// HasRows reports whether this node may hold rows of a user's table. No call from another cluster stops such a node.

@@ -51,6 +51,8 @@ type search struct {
 	// waitsFor is the logged reason why the cluster has put this node off.
 	waitsFor string
 	began    time.Time
+	// blocked is when this node first found that a member is registered at its address.
+	blocked time.Time
 	// callers holds the addresses of members of any cluster that have called this node.
 	callers []netip.AddrPort
 	// This flag is set once the cluster is known to exist. This node must then not found a new one.
@@ -198,6 +200,9 @@ func (m *Machine) wakeable(d time.Duration, f func()) (wake func()) {
 func (m *Machine) found() error {
 	self := &m.opts.Self
 	next := &State{Cluster: Cluster{randomUUID(m.env.Rand()), self.Cluster, self.Partitioner}, Topology: ring.New(nil), Schema: m.opts.Base}
+	if m.opts.HasInitFiles {
+		next.Init = Init{m.disk.host, InitStatements}
+	}
 	b, err := next.encode()
 	if err != nil {
 		return err

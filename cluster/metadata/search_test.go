@@ -180,3 +180,16 @@ func TestStartOrders(t *testing.T) {
 		})
 	}
 }
+
+// TestAddressOfSilentMember starts a new node at the address of a member, which comes back at another address ten seconds later.
+func TestAddressOfSilentMember(t *testing.T) {
+	r := formed(t, 1, 3)
+	r.nodes[2].host.Crash()
+	r.nodes[2].host.Move(addr(9))
+	n := r.outsider(addr(2), func(o *Options) { o.Seeds = []netip.AddrPort{addr(0)} })
+	r.world.Run(10 * time.Second)
+	r.restart(2)
+	if r.await("the start ends", time.Minute, func() bool { return n.joined || n.err != nil }); n.err != nil {
+		t.Error(n.err)
+	}
+}

@@ -152,9 +152,6 @@ func (s *Service) Registration() *Register { return &s.machine.opts.Self }
 // Stalled returns the reason why the log cannot be written now, or nil if it can.
 func (s *Service) Stalled() error { return s.machine.Stalled() }
 
-// Founded reports whether this run of the node founded the cluster. Call it after Join has returned.
-func (s *Service) Founded() bool { return s.machine.founded }
-
 // Join makes the node join or rejoin its cluster, and returns once the node is a member.
 func (s *Service) Join(ctx context.Context) error {
 	done := make(chan error, 1)
@@ -394,4 +391,20 @@ func (s *Service) Await(epoch uint64, nodes []netip.AddrPort, timeout time.Durat
 		}
 	}
 	return late
+}
+
+// registerAgain proposes a Register that repeats the node's addresses, and to which the callback adds a report. Every version understands
+// that command, so such reports need no new format and keep no node from a downgrade.
+func (s *Service) registerAgain(ctx context.Context, id schema.UUID, add func(*Register)) error {
+	self, r := s.State().Node(s.HostID()), *s.Registration()
+	if self == nil {
+		return ErrRemoved
+	}
+	r.Again, r.Node.Rack = true, self.Rack
+	add(&r)
+	o, err := s.Propose(ctx, &Command{ID: id, Register: &r})
+	if err == nil && o.Refused != "" {
+		return errors.New(o.Refused)
+	}
+	return err
 }

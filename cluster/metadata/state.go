@@ -46,6 +46,7 @@ type State struct {
 	Migration Migration
 	// Feeds holds the change feeds in the order of their names.
 	Feeds []*Feed
+	Init  Init
 
 	partitioner token.Partitioner
 	// This is the second ring that writes must reach while nodes move, besides the ring that reads use. For each move, it has the new
@@ -99,6 +100,7 @@ type stateRecord struct {
 	Migration Migration `json:"migration,omitzero"`
 	Feeds     []*Feed   `json:"feeds,omitempty"`
 	HandOvers HandOvers `json:"hand_overs,omitzero"`
+	Init      Init      `json:"init,omitzero"`
 }
 
 // NodeRecord is a node in JSON, as commands and snapshots hold it.
@@ -132,7 +134,7 @@ func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 // encode encodes the state. decodeState decodes the result.
 func (s *State) encode() ([]byte, error) {
 	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes.all(), Motion: s.Motion, Reused: s.Reused}
-	r.Format, r.Migration, r.Feeds, r.HandOvers = s.Format, s.Migration, s.Feeds, s.HandOvers
+	r.Format, r.Migration, r.Feeds, r.HandOvers, r.Init = s.Format, s.Migration, s.Feeds, s.HandOvers, s.Init
 	r.Nodes = sliceutil.Append(r.Nodes, s.Topology.Nodes(), func(n *ring.Node) NodeRecord { return recordOf(n, s.partitioner) })
 	r.Schema = sliceutil.Append(r.Schema, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	return json.Marshal(&r)
@@ -150,7 +152,7 @@ func decodeState(b []byte, base *schema.Snapshot) (*State, error) {
 	}
 	s := &State{Epoch: r.Epoch, Generation: r.Generation, Cluster: r.Cluster, partitioner: p, outcomes: outcomes{}.with(r.Outcomes...), Motion: r.Motion, Reused: r.Reused}
 	s.Format, s.Migration, s.Feeds = r.Format, r.Migration, sliceutil.Append(nil, r.Feeds, (*Feed).Clone) // a clone has a Memo
-	s.HandOvers = r.HandOvers
+	s.HandOvers, s.Init = r.HandOvers, r.Init
 	nodes := make([]*ring.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		if nodes[i], err = r.Nodes[i].node(p); err != nil {

@@ -45,8 +45,9 @@ func (v *variables) official() {
 	if given["listen_address"] == "" && beyondLoopback(given["seeds"]) {
 		given["listen_address"] = "auto"
 	}
-	for _, name := range []string{"listen_address", "broadcast_address"} {
+	for name, setting := range map[string]*string{"listen_address": &v.cfg.ListenAddress, "broadcast_address": &v.cfg.BroadcastAddress} {
 		if given[name] == "auto" {
+			v.auto = append(v.auto, setting)
 			given[name] = instance.Outward()
 		}
 	}

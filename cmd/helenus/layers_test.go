@@ -38,14 +38,16 @@ var allowedImports = map[string]string{
 		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks internal/testutil/faults storage/format " +
 		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
 		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka cluster/instance/outside " +
-		"cmd/helenus/internal/objectstore",
+		"cmd/helenus/internal/objectstore cmd/helenus/internal/firststart",
+	"cmd/helenus/internal/firststart": "cluster cluster/instance cluster/instance/secret cluster/metadata cmd/helenus/internal/cqlsh cql " +
+		"internal/textfile storage/vfs",
 	"cmd/helenus/internal/objectstore": "storage/vfs cmd/helenus/internal/awskeys",
 	"cmd/helenus/internal/awskeys":     "",
 
 	"cmd/helenus/internal/kafka":      "cluster/feed cluster/feed/envelope cluster/instance/sinks cluster/metadata cql/token cmd/helenus/internal/awskeys",
 	"cmd/helenus/internal/management": "cluster cluster/admin cluster/metadata cluster/ring cql cql/certs storage/vfs",
 	"cmd/helenus/internal/cqlsh": "cmd/helenus/internal/cqlsh/csvcopy cql cql/certs cql/client cql/client/display cql/client/remote cql/client/script " +
-		"internal/textfile cql/types cql/wire parser/complete",
+		"internal/textfile cql/types cql/wire parser parser/complete",
 	"cmd/helenus/internal/cqlsh/csvcopy": "cql cql/client cql/client/display cql/client/remote cql/client/script cql/types cql/wire",
 	"cmd/helenus/fql":                    "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/loader":        "cluster cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row storage/sstable storage/vfs",
@@ -68,7 +70,7 @@ var allowedImports = map[string]string{
 	"cluster/instance/insight": "cluster cluster/admin cluster/history cql/schema cql/statements internal/redact storage/vfs",
 
 	"cluster/localring": "cluster/faultnet cluster/instance cluster/instance/config storage/vfs",
-	"cluster/instance": "cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
+	"cluster/instance": "internal/socket cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
 		"cluster/internal/seeds cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
 		"cql/certs cql/guardrail internal/latency cql/schema cql/server internal/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
@@ -86,7 +88,8 @@ var allowedImports = map[string]string{
 	"cluster": "cluster/admin cluster/feed cluster/foreign cluster/hint cluster/internal/atrest cluster/internal/ballots " +
 		"cluster/internal/clock cluster/internal/coordinator cluster/internal/gossip cluster/internal/health cluster/internal/internode " +
 		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/loop cluster/internal/migrationbar " +
-		"cluster/internal/part/clients cluster/internal/part/clockwatch cluster/internal/part/feedhost cluster/internal/part/gossiper " +
+		"cluster/internal/part/clients cluster/internal/part/clockwatch cluster/internal/part/feedhost cluster/internal/part/founding " +
+		"cluster/internal/part/gossiper " +
 		"cluster/internal/part/handoff cluster/internal/part/healthwatch cluster/internal/part/lostrows cluster/internal/part/membership " +
 		"cluster/internal/part/proxy cluster/internal/part/repair cluster/internal/part/report cluster/internal/part/schemachange " +
 		"cluster/internal/part/tableops cluster/internal/part/truncation cluster/internal/part/txhost cluster/internal/part/viewbuild " +
@@ -105,7 +108,9 @@ var allowedImports = map[string]string{
 		"cluster/internal/internode cluster/internal/lifetime cluster/internal/loop cluster/internal/needs " +
 		"cluster/internal/part/healthwatch cluster/internal/part/membership cluster/internal/part/schemachange cluster/internal/ringview " +
 		"cluster/metadata cluster/ring cql cql/schema cql/token storage storage/format",
-	"cluster/internal/part/gossiper": "cluster/admin cluster/internal/clock cluster/internal/gossip cluster/internal/internode " +
+	"cluster/internal/part/founding": "cluster/internal/clock cluster/internal/coordinator cluster/internal/internode cluster/internal/lifetime " +
+		"cluster/internal/needs cluster/internal/ringview cluster/metadata cql/schema cql/token",
+	"cluster/internal/part/gossiper": "cluster/admin cluster/messaging cluster/internal/clock cluster/internal/gossip cluster/internal/internode " +
 		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs cluster/internal/ringview cluster/metadata " +
 		"cluster/ring cql cql/guardrail cql/schema cql/token storage/format storage/row",
 	"cluster/internal/part/handoff": "cluster/admin cluster/hint cluster/internal/clock cluster/internal/coordinator " +

@@ -86,7 +86,7 @@ func netcat(args []string) int {
 		return replaceProcess("busybox", append([]string{"nc"}, args...))
 	}
 	address := net.JoinHostPort(fs.Arg(0), fs.Arg(1))
-	err := accepts(address, time.Duration(*seconds)*time.Second)
+	c, err := net.DialTimeout("tcp", address, time.Duration(*seconds)*time.Second)
 	switch {
 	case err != nil && *verbose:
 		fmt.Fprintln(os.Stderr, "nc:", err)
@@ -96,23 +96,6 @@ func netcat(args []string) int {
 	if err != nil {
 		return 1
 	}
+	_ = c.Close() // nothing was sent
 	return 0
-}
-
-// resetTime is how long a health check waits to see whether the node resets a new connection.
-const resetTime = 100 * time.Millisecond
-
-// This function returns nil if the port at the given address accepts a connection and does not reset it. A node that is not ready resets
-// each new connection at once.
-func accepts(address string, wait time.Duration) error {
-	c, err := net.DialTimeout("tcp", address, wait)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(resetTime)) // fails only on a closed connection
-	if _, err := c.Read(make([]byte, 1)); err != nil && !os.IsTimeout(err) && !errors.Is(err, io.EOF) {
-		return err
-	}
-	return nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -13,8 +14,10 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/firststart"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/kafka"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // wallClock is nil, which stands for the machine's clock. The tests of recorded folders set it, so that their rows never expire.
@@ -47,32 +50,44 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 		return err
 	}
 	defer remove()
-	files, err := findInitFiles(cfg, f, log, startup...)
+	o := firststart.Options{Dir: f.initDir, First: startup, FS: vfs.OS{}, Stdout: os.Stdout, Stderr: os.Stderr, Log: log}
+	if !f.Memory {
+		o.DataDir = vfs.Slashed(cfg.DataDir)
+	}
+	start, err := firststart.Prepare(o)
 	if err != nil {
 		return err
 	}
-	f.Wall = wallClock
+	f.Wall, f.HasInitFiles = wallClock, start.HasFiles()
 	if err := takeFaults(&f.Options); err != nil {
 		return err
 	}
 	f.Kafka = kafka.Connector
 	r, err := instance.Launch(ctx, cfg, &f.Options, &b, log)
 	if err != nil {
-		return err
+		return unlessStopped(ctx, err, log)
 	}
 	defer func() {
 		if err := r.Close(); err != nil {
 			log.Error("Closing the node", slog.String("error", err.Error()))
 		}
 	}()
-	accept := sync.OnceValue(r.Accept)
-	if err := files.run(ctx, r, accept); err != nil {
-		return err
+	running, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	go func() {
+		select {
+		case err := <-r.Failed():
+			fail(err)
+		case <-running.Done():
+		}
+	}()
+	if err := start.Complete(running, r); err != nil {
+		if err = unlessStopped(ctx, cmp.Or(context.Cause(running), err), log); err != nil {
+			return err
+		}
+		return r.Finish()
 	}
 	banner(cfg, f, r.Address(), r.AdminAddress(), r.ConsoleURL(), time.Since(began))
-	if err := accept(); err != nil {
-		return err
-	}
 	if f.image {
 		if probes, err := answerProbes(r.Node.Reporter.Ready); err != nil {
 			log.Warn("The image's health check cannot ask this node", slog.String("error", err.Error()))
@@ -93,12 +108,19 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	if err := notifyReady(); err != nil {
 		log.Warn("The supervisor could not be told that the node is ready", slog.String("error", err.Error()))
 	}
-	select {
-	case err := <-r.Failed():
-		return err
-	case <-ctx.Done():
+	if <-running.Done(); ctx.Err() == nil {
+		return context.Cause(running)
 	}
 	return r.Finish()
+}
+
+// unlessStopped returns the error of a start, or nil if the node was asked to stop. A supervisor would take any error for a crash.
+func unlessStopped(ctx context.Context, err error, log *slog.Logger) error {
+	if ctx.Err() == nil {
+		return err
+	}
+	log.Info("Stopping before the start is complete. The next start goes on from here", slog.Any("reason", err))
+	return nil
 }
 
 // banner prints in a few lines what was started and how to connect to it.

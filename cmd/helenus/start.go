@@ -108,6 +108,8 @@ func nodeCommand(f *startFlags) *cobra.Command {
 	fs.String("internode-address", def.ListenAddress, "address for other nodes")
 	fs.Int("internode-port", def.StoragePort, "port for other nodes")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
+		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
+		defer stop()
 		log, end := openLog(f.logDir)
 		defer func() { end(err) }()
 		cfg, err := finalConfig(cmd, f, log)
@@ -115,8 +117,6 @@ func nodeCommand(f *startFlags) *cobra.Command {
 			return err
 		}
 		f.Version, f.AdminGiven = version, fs.Changed("admin-port")
-		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
-		defer stop()
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		f.Stop, f.Reconfigure = cancel, func() (*config.Config, error) {
@@ -261,6 +261,7 @@ func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slo
 	if err := cmp.Or(cfg.Check(), cfg.ResolveLogins(), cfg.Locate(dir)); err != nil {
 		return nil, err
 	}
+	container.settleAuto()
 	given := func(flag, value string) string {
 		if !fs.Changed(flag) {
 			return ""

@@ -18,6 +18,8 @@ const containerPrefix = "CASSANDRA_"
 // variables applies the CASSANDRA_ environment variables to a configuration, and remembers which of them it has read. Its methods take
 // names without that prefix. After an error, no further setting is changed.
 type variables struct {
+	// auto points to the addresses that were given as "auto".
+	auto     []*string
 	cfg      *config.Config
 	read     map[string]bool
 	warnings []string

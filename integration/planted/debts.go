@@ -12,6 +12,7 @@ var debtBugs = []bug{
 	{"owed: a removal counts as a decommission", "cluster/internal/part/membership/verbs.go", "if !mb.streamedOut.Load() {", "if false {", nodes, "TestRemovalIsNoDecommission"},
 	{"owed: a removed node cleans up", mover + "data.go", " || s.IsOut(d.Self)", "", nodes, "TestCleanupOnRemovedNode"},
 	{"owed: rows of dead owners get no snapshot", mover + "data.go", "d.saveOwnerless(ctx, t)", "error(nil)", nodes, "TestCleanupBesideDownOwner"},
+	{"owed: rows of a removed replica get no snapshot", mover + "ownerless.go", "return s.IsLost(n.ID)", "return false", nodes, "TestCleanupBesideDeadReplica"},
 	{"owed: tombstones are purged before the delivery", debts, "return len(s.Debts) > 0 &&", "return len(s.Debts) < 0 &&", handover, "TestLateDelivery"},
 	{"owed: an owner that is down counts as served", delivery, "len(d.down) == 0 && ", "", handover, "TestLateDelivery"},
 	{"owed: a move ignores the former replicas", mover + "data.go", "Parts: d.owedParts(s, m), ", "", handover, "TestReplacementCopiesOwedRows"},

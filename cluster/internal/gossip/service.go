@@ -43,7 +43,8 @@ type Service struct {
 	states    *States
 	// latest points to the memberlist that was started most recently, even after gossip was switched off. Event handlers read it without
 	// taking mu, so that they do not block while gossip is stopping.
-	latest atomic.Pointer[members]
+	latest  atomic.Pointer[members]
+	changes atomic.Uint64
 
 	mu      longlock.Mutex // guards the rest
 	host    [16]byte
@@ -81,8 +82,12 @@ func New(m *messaging.Messenger, o Options) *Service {
 	return s
 }
 
+// Changes returns how often a peer has gone up or down.
+func (s *Service) Changes() uint64 { return s.changes.Load() }
+
 // changed handles an event of the detector.
 func (s *Service) changed(e Event) {
+	s.changes.Add(1)
 	word, kind := "DOWN", event.Down
 	if e.Up {
 		word, kind = "UP", event.Up

@@ -97,3 +97,20 @@ func TestLevelTimeoutSparesSchema(t *testing.T) {
 		}
 	})
 }
+
+// TestUnreachedNodeSaysSo restarts a node with and without a firewall that stops the calls of all others.
+func TestUnreachedNodeSaysSo(t *testing.T) {
+	harness.Tier2(t)
+	for _, f := range []fault{{}, named("no-inbound")} {
+		harness.Bubble(t, func(t *testing.T) {
+			w := startWard(t, 1, 3, 3, 2, "")
+			w.must(w.Nodes[w.sick].Kill())
+			w.inflict(f, w.sick)
+			w.must(w.Nodes[w.sick].Start(t.Context()))
+			time.Sleep(20 * time.Second)
+			if said := strings.Contains(w.Logged(), "No other node can reach this node"); said != f.link.NoInbound {
+				t.Errorf("with the fault %q, the log is:\n%s", f.name, w.Logged())
+			}
+		})
+	}
+}

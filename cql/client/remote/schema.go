@@ -94,8 +94,11 @@ func (s *Session) isCompact(ctx context.Context, keyspace, table string) bool {
 
 // AwaitSchema waits up to ten seconds until the other nodes have this node's schema, and reports whether they do. The wait is needed
 // because Cassandra answers a schema change before all nodes have it. After one second, AwaitSchema stops waiting for nodes that cannot be
-// reached.
+// reached. A server in this process is Helenus, which has waited for the other nodes itself.
 func (s *Session) AwaitSchema(ctx context.Context) bool {
+	if s.Target.Connect != nil {
+		return true
+	}
 	for began := time.Now(); time.Since(began) < 10*time.Second; {
 		behind := s.behind(ctx)
 		if len(behind) == 0 || time.Since(began) > time.Second && !slices.ContainsFunc(behind, s.listens) || backoff.Sleep(ctx, 50*time.Millisecond) != nil {

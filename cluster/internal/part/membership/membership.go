@@ -191,9 +191,6 @@ func (mb *Service) EnterRing(ctx context.Context) error {
 	return fmt.Errorf("%w while it joined: start it again with a new, empty folder. %s", metadata.ErrRemoved, metadata.SetAsideAdvice(mb.opts.Dir))
 }
 
-// Founded reports whether this node has created the cluster during its current run.
-func (mb *Service) Founded() bool { return mb.opts.Meta.Founded() }
-
 // Look lets the mover act on the present metadata. It does not wait for that.
 func (mb *Service) Look() {
 	if m := mb.moves.Load(); m != nil {

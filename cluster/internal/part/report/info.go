@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/table"
 )
@@ -98,6 +99,8 @@ func (rep *Reporter) Ready() error {
 		return errors.New("the node is drained")
 	case mode == "JOINING" || mode == "DECOMMISSIONED":
 		return fmt.Errorf("the node is %s", mode)
+	case rep.opts.Cluster.Metadata().InitStage() != metadata.InitDone:
+		return errors.New("the init files of the cluster are not done")
 	case !rep.opts.Clients.NativeRunning():
 		return errors.New("the native transport is not running")
 	case !rep.opts.Gossiper.GossipRunning():

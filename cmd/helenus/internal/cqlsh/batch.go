@@ -27,6 +27,8 @@ import (
 type Batch struct {
 	// Consistency is the level with which each file begins. NewBatch sets it to ONE.
 	Consistency cql.Consistency
+	// Repeats says that the next new statement may have been applied already. Run clears it when that statement has succeeded.
+	Repeats bool
 
 	session        *remote.Session
 	stdout, stderr io.Writer
@@ -38,7 +40,7 @@ func NewBatch(ctx context.Context, connect func(context.Context) (net.Conn, erro
 	if err != nil {
 		return nil, err
 	}
-	return &Batch{cql.One, session, stdout, stderr}, nil
+	return &Batch{Consistency: cql.One, session: session, stdout: stdout, stderr: stderr}, nil
 }
 
 // Close closes the connection.
@@ -46,10 +48,13 @@ func (b *Batch) Close() { b.session.Close() }
 
 // StatementError reports the statement of a file that failed. The statements before it have run.
 type StatementError struct {
-	Path string
-	Line int
-	Text string
+	Path  string
+	Line  int
+	Text  string
+	cause error
 }
+
+func (e *StatementError) Unwrap() error { return e.cause }
 
 func (e *StatementError) Error() string { return fmt.Sprintf("%s:%d: %s", e.Path, e.Line, e.Text) }
 
@@ -80,11 +85,16 @@ func (b *Batch) Run(ctx context.Context, path string, done int, ran func(count i
 		switch setsUp := slices.Contains([]string{"USE", "CONSISTENCY", "SERIAL", "SOURCE"}, first); {
 		case first == ";":
 		case first == "LOGIN":
-			failure = &StatementError{sh.in.name, st.Line, "LOGIN is not possible here: these files run as the first superuser"}
+			failure = &StatementError{sh.in.name, st.Line, "LOGIN is not possible here: these files run as the first superuser", nil}
+		case first == "USE" && count <= done:
+			_ = sh.execute(ctx, st) // a later statement may have dropped the keyspace
 		case count > done || setsUp:
+			if b.Repeats {
+				st = sh.prepareRepeat(ctx, st)
+			}
 			failure = cmp.Or(sh.executeStrictly(ctx, st), failure)
 			if failure == nil && count > done {
-				failure = ran(count)
+				b.Repeats, failure = false, ran(count)
 			}
 		case readsInput(st):
 			(&inlineRows{in: sh.in}).skip(ctx)
@@ -109,7 +119,7 @@ func (sh *shell) executeStrictly(ctx context.Context, st script.Statement) error
 	if err == nil {
 		return nil
 	}
-	e := &StatementError{sh.in.name, st.Line, err.Error()}
+	e := &StatementError{sh.in.name, st.Line, err.Error(), err}
 	if refusal, ok := errors.AsType[*cql.Error](err); ok {
 		e.Text = refusal.Message
 	}

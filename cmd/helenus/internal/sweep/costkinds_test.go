@@ -225,7 +225,7 @@ var unmeasured = map[string]string{
 	"publishChanges archiver.Run start.go": "they follow the commit log",
 	"health.go":                            "it follows the number of nodes",
 	"saver.Run":                            "it follows the size of the caches",
-	"compatibility.go leaveWhenRemoved RenewHeartbeat LogWaits node_peers.go node_engine.go node_parts.go": "they read no table",
+	"compatibility.go leaveWhenRemoved RenewHeartbeat LogWaits WarnWhileUnreached node_peers.go node_engine.go node_parts.go": "they read no table",
 	"transactions.go tick keepPaxosSmall":        "they read only the state of transactions and of Paxos",
 	"outlastOlderPeers":                          "it asks each peer for its version, and reads no rows",
 	"refill.go DropAllForeign importRepairs.Run": "they run after a loss, an import or a move, and are made of Scrub, Cleanup and repair",

@@ -1,9 +1,10 @@
-package main
+package firststart
 
 import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -14,9 +15,9 @@ import (
 	"github.com/helenusdb/helenus/internal/textfile"
 )
 
-// runInitScript runs a shell script. Any cqlsh that the script calls connects to the node at the given address. The script need not be
+// execScript runs a shell script. Any cqlsh that the script calls connects to the node at the given address. The script need not be
 // executable, since mounted files seldom are.
-func runInitScript(ctx context.Context, path string, address netip.AddrPort) error {
+func execScript(ctx context.Context, path string, address netip.AddrPort, stdout, stderr io.Writer) error {
 	saved, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -39,7 +40,7 @@ func runInitScript(ctx context.Context, path string, address netip.AddrPort) err
 		host = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.Stdout, cmd.Stderr = stdout, stderr
 	cmd.Env = append(os.Environ(), "CQLSH_HOST="+host.String(), "CQLSH_PORT="+strconv.Itoa(int(address.Port())))
 	if _, err := exec.LookPath("cqlsh"); err != nil {
 		dir, err := linkCqlsh()
