@@ -197,7 +197,7 @@ func (e *Engine) checkSizes(ms []request.Mutation) error {
 		}
 		total += size
 	}
-	if e.log != nil && total > e.log.MaxRecord() {
+	if e.log != nil && total > commitlog.MaxRecordIn(e.opts.SegmentSize) {
 		return e.opts.tooLarge(ms, total)
 	}
 	return nil

@@ -244,7 +244,7 @@ func (e *Engine) open(dir string) error {
 	notify = max(notify, 4<<10)
 	reached, released := e.manifest.Log()
 	e.log = commitlog.Open(fs, logDir, commitlog.Options{
-		SegmentSize: e.opts.SegmentSize, Mode: e.opts.Sync, Period: e.opts.SyncPeriod, Window: e.opts.GroupWindow,
+		SegmentSize: e.opts.usualSegment(), Mode: e.opts.Sync, Period: e.opts.SyncPeriod, Window: e.opts.GroupWindow,
 		MinSequence: reached, Released: released, InStep: e.opts.InStep,
 		Notify: func() { e.throttle.wrote(notify) }, NotifyBytes: int(notify), Failed: e.opts.LogFailed,
 	})
@@ -254,7 +254,7 @@ func (e *Engine) open(dir string) error {
 			e.opts.LogSpace = min(e.opts.LogSpace, total/4)
 		}
 	}
-	e.opts.LogSpace = max(e.opts.LogSpace, int64(e.opts.SegmentSize))
+	e.opts.LogSpace = max(e.opts.LogSpace, int64(e.opts.usualSegment()))
 	return e.openChanges()
 }
 

@@ -213,7 +213,7 @@ var errDiskFull = overloaded("Write request failed because disk usage exceeds fa
 // at the previous check. The parameter "used" is the size of the memtables in bytes.
 func (m *maintenance) checkDisk(was bool, used int64) error {
 	left := int64(math.MaxInt64)
-	segment := int64(m.opts.SegmentSize) // the log allocates its next segment in advance
+	segment := int64(m.opts.usualSegment()) // the log allocates its next segment in advance
 	for dir, need := range map[string]int64{m.dir: used + segment, m.logDir: segment} {
 		free, total, err := m.opts.FS.Space(dir)
 		if err != nil {

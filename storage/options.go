@@ -49,6 +49,9 @@ type Options struct {
 	SyncPeriod   time.Duration // commitlog_sync_period
 	GroupWindow  time.Duration // commitlog_sync_group_window
 	SegmentSize  int           // commitlog_segment_size, in bytes
+	// ShortSegment, unless 0, makes segments end at this many bytes, for a volume that has no room for whole ones. SegmentSize still
+	// limits the size of a write, and a write that exceeds ShortSegment gets a segment to itself.
+	ShortSegment int
 	// InStep makes the commit log prepare new segments during appends, instead of in a background goroutine. Simulations need that to be
 	// deterministic.
 	InStep bool
@@ -169,6 +172,11 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
+// usualSegment returns the disk space that the commit log allocates for a segment, in bytes.
+func (o *Options) usualSegment() int {
+	return min(cmp.Or(o.ShortSegment, o.SegmentSize), o.SegmentSize)
+}
+
 // LogDir returns the folder of the commit log, given the engine's folder.
 func (o *Options) LogDir(dir string) string {
 	return cmp.Or(o.CommitLogDir, path.Join(dir, "commitlog"))
@@ -233,6 +241,8 @@ type CompactionOptions struct {
 	// Concurrent is the number of compactions at a time (concurrent_compactors). 0 means one per processor, but at
 	// least 2 and at most 8.
 	Concurrent int
+	// RowMemory limits the bytes of the rows that all compactions together hold from their inputs; 0 means no limit.
+	RowMemory int64
 	// BacklogLimit is how many overlapping SSTables may wait for compaction before writes to their table are slowed
 	// (compaction_backlog_limit). 0 means 40, and a negative value means no limit.
 	BacklogLimit int

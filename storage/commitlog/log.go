@@ -218,7 +218,10 @@ func Open(fs vfs.FS, dir string, opts Options) *Log {
 }
 
 // MaxRecord is the size in bytes of the largest record, which fills a segment.
-func (l *Log) MaxRecord() int { return l.opts.SegmentSize - segmentHeader - recordHeader - alignment }
+func (l *Log) MaxRecord() int { return MaxRecordIn(l.opts.SegmentSize) }
+
+// MaxRecordIn returns the size of the record that fills a segment of the given size. Both sizes are in bytes.
+func MaxRecordIn(segmentSize int) int { return segmentSize - segmentHeader - recordHeader - alignment }
 
 // Start begins to accept records. Call ReplayInto before.
 func (l *Log) Start() {

@@ -30,6 +30,8 @@ type Options struct {
 	Throughput int64
 	// Concurrent is the number of concurrent tasks (concurrent_compactors); 0 means 2.
 	Concurrent int
+	// RowMemory limits the bytes of the rows that all tasks together hold from their inputs; 0 means no limit. See Manager.stepWithin.
+	RowMemory int64
 	// Scheduler, unless nil, makes tasks give way to clients.
 	Scheduler *fair.Scheduler
 	// Writer holds the options for writing SSTables. The manager sets the fields that describe their content.

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // ErrSpace is wrapped if the disk has too little space for a task's outputs.
@@ -24,7 +25,7 @@ func (m *Manager) run(ctx context.Context, job *Job, s Store, t *Task) (err erro
 		job.planned.Store(totalSize(t.Inputs))
 		err = (&slicer{m: m, job: job, store: s, task: *t, entry: &entry}).compact(ctx, t.Inputs, 0)
 	} else {
-		_, err = m.step(ctx, job, s, t, &entry)
+		_, err = m.stepWithin(ctx, job, s, t, &entry)
 	}
 	if err == nil && entry.Inputs > 0 {
 		m.finished(s, entry)
@@ -244,14 +245,22 @@ func (m *Manager) fit(job *Job, t *Task, inputs []Live) ([]Live, error) {
 
 // rewrite reads the inputs and writes the outputs of a task. It returns the output even after an error. In the map "merged", it counts the
 // partitions by how many inputs contained them.
-func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, inputs []Live, merged map[int]int64) (*output, error) {
+func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, inputs []Live, merged map[int]int64) (_ *output, err error) {
 	table := inputs[0].Projection.Table()
 	layout := row.NewLayout(table)
 	out := newOutput(m.opts.FS, s, t, inputs, m.writerOptions())
 	mt := &meter{ctx: ctx, job: job, limit: m.limit, pace: m.opts.Scheduler.Background(), merged: merged}
+	memory := m.rowAccount(len(inputs))
+	rows := &row.Meter{Tab: memory.Tab()}
+	defer func() {
+		if memory.Err() != nil { // an input has ended early, so the output is incomplete
+			err = tooWide{sliceutil.Map(inputs, func(l Live) *Table { return l.Table })}
+		}
+	}()
 	var sources []row.Source
 	for _, l := range inputs {
 		in := newInput(layout, l, len(inputs))
+		sstable.Metered(in.scan, rows)
 		if t.Kind == Scrub {
 			in.Close()
 			skip, lost, err := m.probe(ctx, layout, l)

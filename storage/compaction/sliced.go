@@ -107,7 +107,7 @@ func (s *slicer) merge(ctx context.Context, inputs []*Table) error {
 // This method runs one step of the task. It then deletes the files of the replaced SSTables, because the next step needs their disk space.
 func (s *slicer) step(ctx context.Context, t *Task, entry *Entry) (*output, error) {
 	defer s.store.Reclaim()
-	return s.m.step(ctx, s.job, s.store, t, entry)
+	return s.m.stepWithin(ctx, s.job, s.store, t, entry)
 }
 
 // tablesOf describes the live SSTables of a store.

@@ -48,6 +48,8 @@ type merger struct {
 	queue queue
 	from  []row.Unfiltereds
 	spent []int // sources whose item was returned: the next call advances them
+	// completed lists the sources that have read a postponed row for the last item.
+	completed []row.Postponer
 	// open holds the open range deletion of each source.
 	open []row.Deletion
 	// The field "deletion" is the partition deletion. The field "active" is the newest open range deletion, or row.Live if no open range
@@ -70,7 +72,7 @@ func (m *merger) merge(dst *row.Partition, l *row.Layout, parts []*row.Partition
 	}
 	m.queue.order = unfilteredOrder{l, reversed}
 	m.queue.list, m.from, m.open, m.spent = m.queue.list[:0], m.from[:0], m.open[:0], m.spent[:0]
-	m.active, m.deletion, m.err = row.Live, row.Live, nil
+	m.active, m.deletion, m.err, m.completed = row.Live, row.Live, nil, m.completed[:0]
 	for _, p := range parts {
 		if p == nil {
 			continue
@@ -79,6 +81,9 @@ func (m *merger) merge(dst *row.Partition, l *row.Layout, parts []*row.Partition
 			dst.Key, dst.Token = p.Key, p.Token
 		}
 		m.deletion = m.deletion.Max(p.Deletion)
+		if lazy, ok := p.Rows.(row.Postponer); ok {
+			lazy.Postpone()
+		}
 		m.from = append(m.from, p.Rows)
 		m.open = append(m.open, row.Live)
 		// Do not load rows before the reader asks for them: many readers only need the static row.
@@ -149,6 +154,9 @@ func copyRow(dst, r *row.Row) {
 // Next implements row.Unfiltereds.
 func (m *merger) Next() *row.Unfiltered {
 	for {
+		if len(m.completed) > 0 {
+			m.release()
+		}
 		for _, i := range m.spent {
 			m.advance(i)
 		}
@@ -159,6 +167,10 @@ func (m *merger) Next() *row.Unfiltered {
 		}
 		for i := range front {
 			m.spent = append(m.spent, front[i].from)
+			if front[i].item.Postponed && !m.complete(front[i].from) {
+				m.spent = m.spent[:0]
+				return nil
+			}
 		}
 		given := false
 		if front[0].item.Row != nil {
@@ -171,6 +183,21 @@ func (m *merger) Next() *row.Unfiltered {
 			return &m.out
 		}
 	}
+}
+
+// complete reads the postponed row of source i, and reports whether that has succeeded.
+func (m *merger) complete(i int) bool {
+	lazy := m.from[i].(row.Postponer)
+	m.completed, m.err = append(m.completed, lazy), lazy.Complete()
+	return m.err == nil
+}
+
+// release frees the large rows of the last item.
+func (m *merger) release() {
+	for _, lazy := range m.completed {
+		lazy.Release()
+	}
+	m.completed = m.completed[:0]
 }
 
 // advance loads the next item of source i.

@@ -266,7 +266,7 @@ func (s *lookups) Err() error { return s.err }
 // Close implements row.Source.
 func (s *lookups) Close() {
 	if f := s.finders; f != nil {
-		s.finders = nil
+		s.finders, s.meter.Spare = nil, nil
 		if s.state != s.all { // the pool must not keep memtables alive
 			f.around, s.state = table.Excerpt{}, s.all
 		}

@@ -15,6 +15,8 @@ type Meter struct {
 	// Memtables is the number of bytes charged for all memtables of the read together. The amount is kept here and not in their sources,
 	// because a lookup creates a new memtable source for each key.
 	Memtables int
+	// Spare is the buffer of a large row that one source has released, for the next source that needs one.
+	Spare []byte
 	// Cost, unless nil, learns what the sources read from the disk.
 	Cost cost.Sink
 }

@@ -22,6 +22,19 @@ type Unfiltered struct {
 	// still hold the data that such deletions cover.
 	Row    *Row
 	Marker Marker
+	// Postponed is true for a row of which only the clustering is valid so far. Only the caller of Postponer.Postpone gets such rows.
+	Postponed bool
+}
+
+// Postponer is implemented by Unfiltereds that can put off reading large rows. A merge needs only the clustering of a row until that row's
+// turn has come, and would otherwise hold a large row of each source.
+type Postponer interface {
+	// Postpone allows Next to return postponed rows for the rest of the partition.
+	Postpone()
+	// Complete reads the postponed row that Next has just returned. The row may turn out to be empty.
+	Complete() error
+	// Release gives up the memory of the completed row. It may be called only before the next call of Next.
+	Release()
 }
 
 // Unfiltereds iterates over the rows and markers of a partition in clustering order, or in reverse. In both directions, a marker's field

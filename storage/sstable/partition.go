@@ -22,6 +22,8 @@ type partition struct {
 	done bool
 	// The flag "ahead" says that partition.peek has decoded the first row, and that this row has not been returned yet.
 	ahead bool
+	// postpones is true once Postpone has been called.
+	postpones bool
 	// check, if set, checks the order of the rows.
 	check *orderCheck
 }
@@ -63,6 +65,7 @@ func (p *partition) open(v *Projection, w *window, d *decoder, pos int64, tok *t
 		p.d, p.w, p.Partition.Rows = d, w, p
 	}
 	p.start, p.done, p.ahead, p.err, p.slices = pos, false, false, nil, nil
+	p.postpones, d.u.Postponed = false, false
 	if !p.plainHead(v) {
 		if err := p.openHead(v); err != nil {
 			return err
@@ -135,6 +138,10 @@ func (p *partition) rest() *unfiltered {
 	if u.Row != nil {
 		if p.d.picker != nil && p.outlines() {
 			p.err = p.pick()
+		} else if p.postpones && p.d.end-p.pos > largeRow && p.check == nil {
+			u.Postponed = true
+			p.skip()
+			return u
 		} else {
 			p.err = p.whole()
 		}

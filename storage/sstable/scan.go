@@ -56,8 +56,8 @@ func (v *Projection) Scan(rg Range) row.Source {
 	return s
 }
 
-// Metered makes a source charge the meter m for the memory of large rows, and returns the same source. It affects only sources that Scan
-// or ScanParts has returned.
+// Metered makes a source charge the meter m for the memory of large rows, and returns the same source. It affects only sources that Scan,
+// ScanParts or Stream has returned.
 func Metered(src row.Source, m *row.Meter) row.Source {
 	switch s := src.(type) {
 	case *scan:

@@ -281,12 +281,25 @@ func (w *window) move(pos, end int64) ([]byte, error) {
 	return w.buf[pos-w.base:], nil
 }
 
+// trustedLength is how many bytes are allocated for a row before they have been read. A damaged file may state any length.
+const trustedLength = 64 << 20
+
+// makeRoom enlarges the buffer once for n more bytes. Growing it chunk by chunk would copy a large row once for each of its chunks.
+func (w *window) makeRoom(n int64) {
+	have := int64(len(w.buf))
+	// The row may begin and end anywhere in a chunk, and the next row of this size should fit too.
+	w.buf, w.own = append(make([]byte, 0, have+min(n, max(trustedLength, have))+2*w.p.step), w.buf...), nil
+}
+
 // more appends the next part of the file.
 func (w *window) more(end int64) error {
 	at := w.base + int64(len(w.buf))
 	if df := w.p.data; df != nil {
 		if w.raw.f == nil {
 			w.raw.reset(df, w.ahead)
+		}
+		if end-at > w.p.step && int64(cap(w.buf)-len(w.buf)) < min(end-at, trustedLength/2) {
+			w.makeRoom(end - at)
 		}
 		var err error
 		w.chunks.sparing, w.raw.meter = w.sparing || w.ahead > 0, w.meter

@@ -122,7 +122,7 @@ func (d *dataWriter) open(fs vfs.FS, dir string, desc Descriptor, how *compressi
 // position returns the position of the next byte in the content.
 func (d *dataWriter) position() int64 { return d.base + int64(len(d.buf)) }
 
-// keptBuffer is the largest buffer, in bytes, that is kept after an unusually large row.
+// keptBuffer is the largest buffer, in bytes, that is kept when small rows follow an unusually large one.
 const keptBuffer = 4 << 20
 
 // drain writes full chunks to the file and moves the rest to the start of buf.
@@ -138,7 +138,7 @@ func (d *dataWriter) drain() error {
 	}
 	d.base += int64(i)
 	rest := d.buf[i:]
-	if cap(d.buf) > keptBuffer {
+	if cap(d.buf) > keptBuffer && len(d.buf) < keptBuffer/4 {
 		d.buf = make([]byte, 0, 2*d.chunk)
 	}
 	d.buf = append(d.buf[:0], rest...)

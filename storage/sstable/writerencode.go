@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -164,7 +165,18 @@ func (e *encoder) row(dst []byte, r *row.Row, static bool, previous int64) (out 
 	} else if !static {
 		return dst, prefix, nil
 	}
-	body := e.body[:0]
+	// The head of a row holds the length of the body, so the body is encoded first. A small body is then copied behind its head. A large
+	// body is encoded in its place and the head is inserted, because a second buffer would double the memory.
+	body, start, size := e.body[:0], len(dst), 0
+	for i := range r.Cells {
+		size += len(r.Cells[i].Value)
+	}
+	if size > largeRow {
+		body, dst = dst, append(body, dst...)
+		if cap(body)-start < size+rowSlack/2 {
+			body = append(make([]byte, 0, start+size+rowSlack), body...)
+		}
+	}
 	if marked {
 		flags |= flagTimestamp
 		e.stats.liveness(r.Liveness)
@@ -191,7 +203,6 @@ func (e *encoder) row(dst []byte, r *row.Row, static bool, previous int64) (out 
 			return dst, prefix, err
 		}
 	}
-	e.body = body
 	dst = append(dst, flags)
 	if static {
 		dst = append(dst, flagStatic)
@@ -205,8 +216,20 @@ func (e *encoder) row(dst []byte, r *row.Row, static bool, previous int64) (out 
 		}
 		prefix[1] = len(dst)
 	}
-	dst = appendVint(dst, uint64(len(body)+vintLen(uint64(previous))))
-	return append(appendVint(dst, uint64(previous)), body...), prefix, nil
+	if size > largeRow {
+		e.body = appendSizes(dst, len(body)-start, previous)
+		return slices.Insert(body, start, e.body[start:]...), prefix, nil
+	}
+	e.body = body
+	return append(appendSizes(dst, len(body), previous), body...), prefix, nil
+}
+
+// A row is large if its values have more than largeRow bytes. Its buffer gets rowSlack more bytes, for everything but the values.
+const largeRow, rowSlack = 256 << 10, 256 << 10
+
+// appendSizes appends the end of a row's head: the size of the rest of the row, and the size of the previous row or marker.
+func appendSizes(dst []byte, body int, previous int64) []byte {
+	return appendVint(appendVint(dst, uint64(body+vintLen(uint64(previous)))), uint64(previous))
 }
 
 // column appends the cells of one column of a row.
