@@ -21,7 +21,7 @@ OLDER         ?= cf1b80d
 EARLIER_CHART ?= eac56afa
 
 # make versions runs this build beside each of these earlier releases.
-RELEASED ?= eac56afa 11f918d7
+RELEASED ?= eac56afa 11f918d7 ba541cb4
 # It also upgrades the running change feeds of these builds.
 WITH_FEEDS ?= 11f918d7 ba541cb4
 

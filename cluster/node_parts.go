@@ -174,7 +174,7 @@ func (n *Node) assembleUpkeep() {
 		Log: n.opts.Log, Partitioner: n.opts.Partitioner, Streams: n.opts.Streams, SweepWindow: n.opts.sweepWindow(),
 	})
 	n.Founding = founding.New(founding.Options{
-		Life: n.life, Cluster: n.view, Meta: n.meta, Peers: n.peers, UUIDs: n.uuids, Coordinator: n.coord,
+		Life: n.life, Cluster: n.view, Meta: n.meta, Peers: n.peers, UUIDs: n.uuids, Engine: n.engine, Coordinator: n.coord,
 		Log: n.opts.Log, Partitioner: n.opts.Partitioner, SweepWindow: n.opts.sweepWindow(),
 	})
 	n.Feeds = feedhost.New(feedhost.Options{

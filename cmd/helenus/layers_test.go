@@ -109,7 +109,7 @@ var allowedImports = map[string]string{
 		"cluster/internal/part/healthwatch cluster/internal/part/membership cluster/internal/part/schemachange cluster/internal/ringview " +
 		"cluster/metadata cluster/ring cql cql/schema cql/token storage storage/format",
 	"cluster/internal/part/founding": "cluster/internal/clock cluster/internal/coordinator cluster/internal/internode cluster/internal/lifetime " +
-		"cluster/internal/needs cluster/internal/ringview cluster/metadata cql/schema cql/token",
+		"cluster/internal/needs cluster/internal/ringview cluster/metadata cql/schema cql/token storage",
 	"cluster/internal/part/gossiper": "cluster/admin cluster/messaging cluster/internal/clock cluster/internal/gossip cluster/internal/internode " +
 		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs cluster/internal/ringview cluster/metadata " +
 		"cluster/ring cql cql/guardrail cql/schema cql/token storage/format storage/row",

@@ -4,6 +4,7 @@
 package founding
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/storage"
 )
 
 const (
@@ -37,6 +39,7 @@ type Options struct {
 	Meta        *metadata.Service
 	Peers       *internode.Peers `nil:"on a standalone node"`
 	UUIDs       *clock.UUIDs
+	Engine      *storage.Engine
 	Coordinator *coordinator.Coordinator
 	Partitioner token.Partitioner
 	SweepWindow int64
@@ -125,6 +128,7 @@ func (f *Service) Upsets() uint64 {
 
 // Spread brings the rows of the init files to all their replicas. The files write at the level ONE, and often while replicas are still
 // starting. A node that stays away does not hold the cluster up for long, because hints and repairs will bring it the rows.
+// Spread also syncs the rows on this node, because no later start will write them again.
 func (f *Service) Spread(ctx context.Context) error {
 	for begun := time.Now(); !f.IsAlone() && f.opts.Cluster.HasPeers(); {
 		before, err := f.Upsets(), f.Unrest()
@@ -142,7 +146,7 @@ func (f *Service) Spread(ctx context.Context) error {
 			return err
 		}
 	}
-	return ctx.Err()
+	return cmp.Or(ctx.Err(), f.opts.Engine.Sync())
 }
 
 // sharedRanges returns the ranges with several replicas, of all tables that init files can write to.

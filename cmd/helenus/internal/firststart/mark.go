@@ -97,9 +97,10 @@ func (m *mark) write(prefix string) error {
 	return m.fs.Rename(next, m.path())
 }
 
+// remove is durable, because a mark that came back after a power cut would run the files on the application's data.
 func (m *mark) remove() error {
 	if m.dir == "" {
 		return nil
 	}
-	return m.fs.Remove(m.path())
+	return errors.Join(m.fs.Remove(m.path()), m.fs.SyncDir(m.dir))
 }
