@@ -131,18 +131,20 @@ func (m *Machine) enter(s *search, c *census) {
 }
 
 // awaitAddress puts off the refusal of a node that has a member's address. A container engine hands out addresses in the order in which
-// the containers start, so the member may be about to come back at another address.
+// the containers start, so the member may be about to come back at another address. A node that names only itself as a seed does not wait,
+// because only that address has tied it to the cluster.
 func (m *Machine) awaitAddress(s *search, refusal error) {
 	now := m.env.Now()
+	if !m.hasOtherSeeds() || !s.blocked.IsZero() && now.Sub(s.blocked) >= addressPatience {
+		s.done(refusal)
+		return
+	}
 	if s.blocked.IsZero() {
 		s.blocked = now
-		m.opts.Log.Warn(fmt.Sprintf("Waiting up to %v for the member that had this address to come back at another one", addressPatience))
+		m.opts.Log.Warn(fmt.Sprintf("Waiting up to %v for the member that had this address to come back at another one", addressPatience),
+			slog.Any("otherwise", refusal))
 	}
-	if now.Sub(s.blocked) < addressPatience {
-		m.again(s)
-	} else {
-		s.done(refusal)
-	}
+	m.again(s)
 }
 
 // This method returns the dead nodes that this node may be meant to replace. With --replace-address, these are the node at that address,

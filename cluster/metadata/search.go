@@ -86,11 +86,15 @@ func (m *Machine) Knock(from netip.AddrPort, sameName bool) {
 	}
 }
 
+func (m *Machine) hasOtherSeeds() bool {
+	return slices.ContainsFunc(m.opts.Seeds, func(a netip.AddrPort) bool { return a != m.place().Internode })
+}
+
 // belongsTo reports whether this node, which has started with an empty folder, is meant for the cluster of a caller. The caller's answer
 // is d, and its cluster has this node's cluster name. A node that names only itself as a seed needs a sign that the cluster misses it.
 func (m *Machine) belongsTo(d *discovery) bool {
 	own := m.place().Internode
-	if m.opts.Rejoins || m.opts.Replace.IsValid() || slices.ContainsFunc(m.opts.Seeds, func(a netip.AddrPort) bool { return a != own }) {
+	if m.opts.Rejoins || m.opts.Replace.IsValid() || m.hasOtherSeeds() {
 		return true
 	}
 	// A host name follows its node to a new address. So a node to which the name of the caller's own seed leads is taken for the member

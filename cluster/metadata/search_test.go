@@ -181,15 +181,19 @@ func TestStartOrders(t *testing.T) {
 	}
 }
 
-// TestAddressOfSilentMember starts a new node at the address of a member, which comes back at another address ten seconds later.
+// TestAddressOfSilentMember starts a new node at the address of a member, which comes back at another address ten seconds later. The new
+// node joins only if its seeds name the cluster.
 func TestAddressOfSilentMember(t *testing.T) {
-	r := formed(t, 1, 3)
-	r.nodes[2].host.Crash()
-	r.nodes[2].host.Move(addr(9))
-	n := r.outsider(addr(2), func(o *Options) { o.Seeds = []netip.AddrPort{addr(0)} })
-	r.world.Run(10 * time.Second)
-	r.restart(2)
-	if r.await("the start ends", time.Minute, func() bool { return n.joined || n.err != nil }); n.err != nil {
-		t.Error(n.err)
+	for seed, joins := range map[netip.AddrPort]bool{addr(0): true, addr(2): false} {
+		r := formed(t, 1, 3)
+		r.nodes[2].host.Crash()
+		r.nodes[2].host.Move(addr(9))
+		r.world.Run(2 * beatEvery)
+		n := r.outsider(addr(2), func(o *Options) { o.Seeds = []netip.AddrPort{seed} })
+		r.world.Run(10 * time.Second)
+		r.restart(2)
+		if r.await("the start ends", time.Minute, func() bool { return n.joined || n.err != nil }); (n.err == nil) != joins {
+			t.Errorf("with the seed %v, the start ends with: %v", seed, n.err)
+		}
 	}
 }

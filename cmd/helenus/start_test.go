@@ -9,7 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -209,20 +209,12 @@ func TestStart(t *testing.T) {
 	}
 }
 
-// TestStarting checks that clients of a node that is not ready yet are turned away, and do not wait for it.
+// TestStarting checks that the client port of a node that is not ready yet is closed, and that a stop of that node is no failure.
 func TestStarting(t *testing.T) {
 	harness.Tier2(t)
 	t.Parallel()
-	free := func() string {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
-	}
-	port := free()
-	cmd := command(t, "start", "--port", port, "--internode-port", free(), "--seeds", "127.0.0.1:1") // nothing listens at the seed's address
+	port, internode := spareport.Number(t), spareport.Number(t)
+	cmd := command(t, "start", "--port", port, "--internode-port", internode, "--seeds", "127.0.0.1:1") // nothing listens at the seed's address
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -232,13 +224,15 @@ func TestStarting(t *testing.T) {
 	}()
 	var c net.Conn
 	harness.AwaitSuccess(t, func() (err error) {
-		c, err = net.Dial("tcp", "127.0.0.1:"+port)
+		c, err = net.Dial("tcp", "127.0.0.1:"+internode)
 		return err
 	})
 	defer c.Close()
-	_ = c.SetReadDeadline(time.Now().Add(harness.TimeLimit(5 * time.Second)))
-	if _, err := c.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("a client of a node that is not ready: %v", err)
+	if _, err := net.Dial("tcp", "127.0.0.1:"+port); err == nil {
+		t.Error("a client can connect to a node that is not ready")
+	}
+	if runtime.GOOS != "windows" { // Windows has no such signal
+		must(t, errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()))
 	}
 }
 
