@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/internal/cgroup"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -38,6 +39,8 @@ type Budget struct {
 	compactors, flushWriters int
 	// compactionBytes is how much all compactions together may read in a second. 0 means no limit.
 	compactionBytes int64
+	// logSegment is the size at which a segment of the commit log ends, and logSpace limits the whole log. 0 leaves a size to the engine.
+	logSegment, logSpace int64
 	// pace lets large requests wait for the garbage collector. It is nil unless the node has the process to itself.
 	pace func(bytes int)
 }
@@ -58,6 +61,8 @@ const (
 	preparedPart   = 16
 	hintPart       = 16
 	repairPart     = 32
+	// mergePart is for the large rows that compactions hold from their inputs.
+	mergePart = 6
 	// compactionCost is roughly the memory of one compaction's read and write buffers.
 	compactionCost = 16 << 20
 	compactionPart = 8
@@ -114,19 +119,23 @@ const (
 
 // Divide returns the budget of a node that has the process to itself.
 func Divide(cfg *config.Config) (Budget, error) {
-	return divide(cfg, machine{physicalMemory(), cgroupLimit(), runtime.GOMAXPROCS(0)})
+	b, err := divide(cfg, machine{physicalMemory(), cgroup.MemoryLimit(), runtime.GOMAXPROCS(0)})
+	b.sizeLog(cfg, logVolume(cfg))
+	return b, err
 }
 
 // Share returns the budget for one node, if several nodes are embedded in another program. Helenus does not tune that program's garbage
 // collector. So the memory limit bounds only the node's data, and not the whole process.
 func Share(cfg *config.Config, nodes int) (Budget, error) {
 	memory := int64(2 * smallLimit)
-	for _, bytes := range []int64{physicalMemory(), cgroupLimit()} {
+	for _, bytes := range []int64{physicalMemory(), cgroup.MemoryLimit()} {
 		if bytes > 0 {
 			memory = min(memory, bytes/int64(nodes))
 		}
 	}
-	return divide(cfg, machine{memory: memory, cores: runtime.GOMAXPROCS(0)})
+	b, err := divide(cfg, machine{memory: memory, cores: runtime.GOMAXPROCS(0)})
+	b.sizeLog(cfg, volume{bytes: logVolume(cfg).bytes})
+	return b, err
 }
 
 // divide computes the budget for a machine. The default memory limit is half of the machine's memory, or three quarters of the cgroup's

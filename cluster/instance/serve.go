@@ -247,7 +247,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 	mode := map[string]storage.SyncMode{"periodic": storage.SyncPeriodic, "batch": storage.SyncBatch, "group": storage.SyncGroup}[cfg.CommitlogSync]
 	return storage.Options{
 		CommitLogDir: cfg.CommitlogDir, Sync: mode, SyncPeriod: cfg.CommitlogSyncPeriod, GroupWindow: cfg.CommitlogGroupWindow,
-		SegmentSize: int(cfg.CommitlogSegmentBytes), MaxMutation: int(cfg.MaxMutationBytes), LogSpace: cfg.CommitlogTotalBytes,
+		SegmentSize: int(cfg.CommitlogSegmentBytes), MaxMutation: int(cfg.MaxMutationBytes), LogSpace: b.logSpace, ShortSegment: int(b.logSegment),
 		MemtableSpace: b.memtables, CleanupThreshold: cfg.MemtableCleanupThreshold, FlushWriters: b.flushWriters,
 		ColumnIndexSize: int(max(cfg.Tuning.Of(tuning.ColumnIndexSize), 0)), CacheSize: b.cache, RowCacheSize: cfg.RowCacheBytes, Compaction: compactionOptions(cfg, b),
 		SSTableMemory: b.sstables,
@@ -262,7 +262,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 
 // compactionOptions converts the compaction settings. "No limit" is 0 in the settings and negative in the options.
 func compactionOptions(cfg *config.Config, b *Budget) storage.CompactionOptions {
-	o := storage.CompactionOptions{Throughput: b.compactionBytes, Concurrent: b.compactors, Paused: !cfg.AutoCompaction}
+	o := storage.CompactionOptions{Throughput: b.compactionBytes, Concurrent: b.compactors, RowMemory: b.limit / mergePart, Paused: !cfg.AutoCompaction}
 	o.BacklogLimit = cmp.Or(cfg.CompactionBacklog, -1)
 	o.Throughput = cmp.Or(o.Throughput, -1)
 	return o

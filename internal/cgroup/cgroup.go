@@ -1,4 +1,5 @@
-package instance
+// Package cgroup reads the memory limit of the container, or other control group, in which the process runs.
+package cgroup
 
 import (
 	"os"
@@ -7,9 +8,9 @@ import (
 	"strings"
 )
 
-// cgroupLimit returns the memory limit of the process's control group in bytes. It returns 0 if there is no limit, or if the limit is
+// MemoryLimit returns the memory limit of the process's control group in bytes. It returns 0 if there is no limit, or if the limit is
 // unknown.
-func cgroupLimit() int64 { return readCgroupLimit("/proc/self/cgroup", "/sys/fs/cgroup") }
+func MemoryLimit() int64 { return readCgroupLimit("/proc/self/cgroup", "/sys/fs/cgroup") }
 
 // readCgroupLimit returns the lowest memory limit among the process's cgroups and their ancestors. The parameter "file" names a file in
 // the format of /proc/self/cgroup. The parameter "mount" is the root of the cgroup file system. For cgroup version 1, the hierarchy of the

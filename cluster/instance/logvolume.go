@@ -1,0 +1,58 @@
+package instance
+
+import (
+	"cmp"
+	"path/filepath"
+
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// volume describes the file system that holds the commit log.
+type volume struct {
+	// bytes is the total size, or 0 if that is unknown.
+	bytes int64
+	// inMemory is true for a tmpfs, whose files count against the memory of the container.
+	inMemory bool
+}
+
+// logVolume returns the volume of the commit log. The log's folder need not exist yet.
+func logVolume(cfg *config.Config) volume {
+	dir := cmp.Or(cfg.CommitlogDir, filepath.Join(cfg.DataDir, "commitlog"))
+	for {
+		if _, total, err := (vfs.OS{}).Space(dir); err == nil {
+			return volume{total, isTmpfs(dir)}
+		}
+		if dir == filepath.Dir(dir) {
+			return volume{}
+		}
+		dir = filepath.Dir(dir)
+	}
+}
+
+const (
+	// The log allocates two segments at once, and the engine keeps room for a third. So a segment gets only 1/segmentPart of its volume.
+	segmentPart  = 32
+	leastSegment = 256 << 10
+	// A log in memory gets 1/logPart of the memory limit, and at most 1/logVolumePart of its volume, as any log does.
+	logPart, logVolumePart = 8, 4
+)
+
+// sizeLog fits the commit log to its volume. The sizes that the operator has set are kept.
+func (b *Budget) sizeLog(cfg *config.Config, v volume) {
+	room := v.bytes
+	if v.inMemory {
+		room = min(cmp.Or(room, b.limit), b.limit)
+	}
+	// Cassandra's cassandra.yaml spells out the default size of a segment, so that size does not count as a choice.
+	if short := max(room/segmentPart, leastSegment); room > 0 && cfg.CommitlogSegmentBytes == commitlog.DefaultSegmentSize {
+		b.logSegment = min(short/leastSegment*leastSegment, cfg.CommitlogSegmentBytes)
+	}
+	if b.logSpace = cfg.CommitlogTotalBytes; !v.inMemory {
+		return
+	}
+	b.logSpace = cmp.Or(b.logSpace, min(b.limit/logPart, room/logVolumePart, max(b.memtables, maxMemtables)))
+	// The log's memory is taken from the room for garbage. Taking it from the shares would refuse requests that a node on a disk serves.
+	b.heap -= min(b.logSpace, max(b.heap-b.memtables-b.cache-cfg.RowCacheBytes, 0)/4)
+}
