@@ -2,7 +2,9 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -46,6 +48,23 @@ func entrypoint(args []string) int {
 		return 1
 	}
 	return run(slices.Insert(args, 1, "--"+entryFlag))
+}
+
+// containerAdvice returns the remedy for an error that the hardening of a container causes, as a text to append to the error. It returns
+// "" for other errors, and unless the arguments are those that the entry point passes on.
+func containerAdvice(args []string, err error) string {
+	file, ok := errors.AsType[*fs.PathError](err)
+	switch {
+	case !ok || !slices.Contains(args, "--"+entryFlag):
+	case errors.Is(file, syscall.EROFS) && strings.HasPrefix(file.Path, os.TempDir()):
+		return fmt.Sprintf(". Mount a tmpfs at %s, or set TMPDIR to a folder that can be written", os.TempDir())
+	case errors.Is(file, syscall.EROFS):
+		return ". Mount a volume there that can be written"
+	case errors.Is(file, fs.ErrPermission):
+		return fmt.Sprintf(". The node runs with uid %d and gid %d: give one of them access, or start the container with --user and the "+
+			"owner's uid", os.Getuid(), os.Getgid())
+	}
+	return ""
 }
 
 // replaceProcess runs another program in place of this one. It returns an exit code if that fails.

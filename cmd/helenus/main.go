@@ -12,6 +12,8 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/outside"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/orphans"
+	"github.com/helenusdb/helenus/internal/cgroup"
 )
 
 // The program exits with exitUsage if it cannot understand its command line, and with exitConfig if it refuses its configuration. A
@@ -23,7 +25,7 @@ const (
 )
 
 func main() {
-	os.Exit(calledAs(filepath.Base(os.Args[0]), os.Args[1:]))
+	os.Exit(orphans.CollectDuring(func() int { return calledAs(filepath.Base(os.Args[0]), os.Args[1:]) }))
 }
 
 // run carries out one call and returns its exit code.
@@ -48,6 +50,9 @@ func run(args []string) int {
 		root.AddCommand(keygenCommand(), decryptCommand(), feedCommand(), diagnoseCommand())
 	}
 	arrange(root)
+	if len(args) > 0 {
+		defer boundClient(args[0], cgroup.MemoryLimit())()
+	}
 	if asksForVersion(root, args) {
 		return printVersionLine()
 	}
@@ -64,7 +69,7 @@ func run(args []string) int {
 		return exitUsage
 	}
 	if e, ok := errors.AsType[instance.ConfigError](err); ok {
-		fmt.Fprintf(os.Stderr, "helenus: %v\n", e)
+		fmt.Fprintf(os.Stderr, "helenus: %v%s\n", e, containerAdvice(args, e.Err))
 		if startsNode && outside.IsLate(e) {
 			return exitLate
 		}
@@ -74,7 +79,7 @@ func run(args []string) int {
 		fmt.Fprint(os.Stderr, "helenus: ", usageError{err, cmd}.advice())
 		return exitUsage
 	}
-	fmt.Fprintf(os.Stderr, "helenus: %v\n", err)
+	fmt.Fprintf(os.Stderr, "helenus: %v%s\n", err, containerAdvice(args, err))
 	return 1
 }
 

@@ -38,16 +38,22 @@ func becomeUser(name string, folders []string, log *slog.Logger) error {
 			log.Warn(fmt.Sprintf("%s could not be given to the user %s", dir, name), slog.String("error", err.Error()))
 		}
 	}
-	if err := syscall.Setgroups([]int{gid}); err != nil {
-		return fmt.Errorf("becoming the user %s: %w", name, err)
-	}
-	if err := syscall.Setgid(gid); err != nil {
-		return fmt.Errorf("becoming the user %s: %w", name, err)
-	}
-	if err := syscall.Setuid(uid); err != nil {
-		return fmt.Errorf("becoming the user %s: %w", name, err)
+	if err := switchUser(uid, gid); err != nil {
+		return fmt.Errorf("becoming the user %s: %w. Start the container with --user %d:%d, or leave it the capabilities SETUID and SETGID",
+			name, err, uid, gid)
 	}
 	return nil
+}
+
+// switchUser gives up root. The groups change first, because only root may change them.
+func switchUser(uid, gid int) error {
+	if err := syscall.Setgroups([]int{gid}); err != nil {
+		return err
+	}
+	if err := syscall.Setgid(gid); err != nil {
+		return err
+	}
+	return syscall.Setuid(uid)
 }
 
 // This function makes a user the owner of a folder and of everything in it.

@@ -37,6 +37,8 @@ type Options struct {
 type Conn struct {
 	// Timeout limits the wait for each answer.
 	Timeout time.Duration
+	// MaxAnswer, unless 0, limits the bytes of an answer. A larger answer takes no memory, and its request fails with ErrLargeAnswer.
+	MaxAnswer int
 
 	net     net.Conn
 	version cql.Version
@@ -49,9 +51,12 @@ type Conn struct {
 const (
 	// maxAnswer is the largest frame that the protocol allows.
 	maxAnswer = 256 << 20
-	// bufferSize is the minimum free space for a read from the socket. It is also the buffer size that is kept between requests.
+	// bufferSize is how many bytes a read from the socket may fetch in advance. It is also the buffer size that is kept between requests.
 	bufferSize = 64 << 10
 )
+
+// ErrLargeAnswer says that an answer exceeds Conn.MaxAnswer.
+var ErrLargeAnswer = errors.New("the answer is larger than the client allows")
 
 // Dial connects to host:port, and logs in if the server asks for it.
 func Dial(ctx context.Context, address string, o Options) (*Conn, error) {
@@ -85,7 +90,7 @@ func connect(ctx context.Context, address string, o Options) (net.Conn, error) {
 // Start performs the handshake on the open connection nc, and logs in if the server asks for it. It closes nc if it fails.
 func Start(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 	c := &Conn{net: nc, Timeout: cmp.Or(o.Timeout, time.Minute), version: cmp.Or(o.Version, cql.V4)}
-	c.decoder.Responses, c.decoder.MaxFrame = true, maxAnswer
+	c.decoder.Responses = true
 	defer context.AfterFunc(ctx, c.Close)()
 	options := map[string]string{wire.OptionCQLVersion: cmp.Or(o.CQLVersion, "3.0.0")}
 	if o.Driver != "" {
@@ -187,7 +192,8 @@ func (c *Conn) SendAll(requests []Request, answered func(i int, refusal error)) 
 }
 
 func (c *Conn) queue(r Request, stream int16) {
-	c.out.End(append(c.out.Begin(), r.Body...), wire.Header{Version: c.version, Flags: r.Flags, Stream: stream, Opcode: r.Op}, nil)
+	// The spare room is for the headers and checksums of segments, so that a large request is not copied once more.
+	c.out.End(append(slices.Grow(c.out.Begin(), len(r.Body)+len(r.Body)/1024), r.Body...), wire.Header{Version: c.version, Flags: r.Flags, Stream: stream, Opcode: r.Op}, nil)
 }
 
 func (c *Conn) flush() error {
@@ -198,12 +204,21 @@ func (c *Conn) flush() error {
 
 // receive reads the next message. Its body belongs to the caller.
 func (c *Conn) receive() (wire.Envelope, error) {
+	c.decoder.MaxFrame = cmp.Or(c.MaxAnswer, maxAnswer)
 	for {
 		e, n, err := c.decoder.Next(c.in[c.used:])
 		c.used += n
 		if err == nil {
-			e.Body = bytes.Clone(e.Body)
+			// A message that is larger than a segment has a buffer to itself, which the caller gets in place of a copy.
+			if len(e.Body) <= wire.MaxPayload {
+				e.Body = bytes.Clone(e.Body)
+			} else if !e.Copied {
+				c.in, c.used = bytes.Clone(c.in[c.used:]), 0
+			}
 			return e, nil
+		}
+		if f, ok := errors.AsType[*wire.Fault](err); ok && c.MaxAnswer > 0 && f.Err.Code == cql.CodeInvalid {
+			return e, ErrLargeAnswer
 		}
 		if !errors.Is(err, wire.ErrMore) {
 			return e, fmt.Errorf("%s does not answer in the CQL protocol", c.net.RemoteAddr())
@@ -211,7 +226,9 @@ func (c *Conn) receive() (wire.Envelope, error) {
 		if c.used > 0 {
 			c.in, c.used = c.in[:copy(c.in, c.in[c.used:])], 0
 		}
-		c.in = slices.Grow(c.in, bufferSize)
+		if missing := c.decoder.Need() - len(c.in); missing > cap(c.in)-len(c.in) {
+			c.in = slices.Grow(c.in, missing+bufferSize)
+		}
 		n, err = c.net.Read(c.in[len(c.in):cap(c.in)])
 		if c.in = c.in[:len(c.in)+n]; n == 0 && err != nil {
 			return e, err

@@ -42,7 +42,7 @@ func (f *Fault) Error() string { return f.Err.Message }
 
 // Decoder decodes envelopes from a stream of bytes that its caller reads. It checks versions, directions, opcodes, lengths and checksums,
 // unpacks v5 segments, assembles large messages, and decompresses. It does no I/O. It never allocates more than twice the number of bytes
-// received. For compressed input it may allocate MaxFrame bytes more.
+// received. For responses and for compressed input it may allocate MaxFrame bytes more.
 //
 // After ErrMore the caller must provide more input and call again. Need returns the minimum length of the input.
 type Decoder struct {
@@ -401,6 +401,9 @@ func (d *Decoder) gather(part []byte) (done bool, err error) {
 	before := len(d.large)
 	if n := before + len(part); n > cap(d.large) {
 		size := max(n, 2*cap(d.large))
+		if d.Responses && before >= HeaderSize { // a client trusts the length, because doubling would take up to three times the memory
+			size = max(n, HeaderSize+int(DecodeHeader(d.large).Length))
+		}
 		if bad := d.reserve(size + cap(d.scratch)); bad != nil {
 			return false, fatal(bad)
 		}

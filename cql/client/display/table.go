@@ -1,6 +1,7 @@
 package display
 
 import (
+	"encoding/hex"
 	"fmt"
 	"io"
 	"strings"
@@ -14,21 +15,44 @@ import (
 type Cell struct {
 	text  string
 	width int
+	// print replaces the text of a large value. The texts of a whole page would take several times the memory of its values.
+	print func(io.Writer)
 }
 
-// Cell returns the cell for the value of a column.
+// largeValue is the size in bytes above which a cell keeps its value instead of its text.
+const largeValue = 4 << 10
+
+// Cell returns the cell for the value of a column. Neither v nor f may change until the cell is printed.
 func (f *Format) Cell(t *types.Type, v []byte) Cell {
-	text := string(f.Append(nil, t, v))
-	if len(t.Elems) == 0 || t.Validate(v) != nil {
-		return Cell{text, width(text)}
+	if len(v) > largeValue && t.Kind == types.Blob {
+		return Cell{width: len("0x") + 2*len(v), print: func(w io.Writer) {
+			w.Write(append(f.begin(nil, darkMagenta), "0x"...))
+			hex.NewEncoder(w).Write(v)
+			w.Write(f.reset(nil))
+		}}
 	}
-	return Cell{text, width(text) - 2*emptyCollections(t, v)}
+	c := Cell{text: string(f.Append(nil, t, v))}
+	if c.width = width(c.text); len(t.Elems) > 0 && t.Validate(v) == nil {
+		c.width -= 2 * emptyCollections(t, v)
+	}
+	if len(v) > largeValue {
+		c.text, c.print = "", func(w io.Writer) { w.Write(f.Append(nil, t, v)) }
+	}
+	return c
+}
+
+func (c Cell) write(w io.Writer) {
+	if c.print != nil {
+		c.print(w)
+	} else {
+		io.WriteString(w, c.text)
+	}
 }
 
 // TextCell returns the cell for a text.
 func (f *Format) TextCell(c Color, s string) Cell {
 	text := f.Text(c, s)
-	return Cell{text, width(text)}
+	return Cell{text: text, width: width(text)}
 }
 
 // emptyCollections returns the number of empty collections in the valid value v, at any depth. cqlsh does not count their brackets in the
@@ -62,18 +86,30 @@ func (t Table) Write(w io.Writer, header bool) {
 			widths[i] = max(widths[i], cell.width)
 		}
 	}
-	cells := make([]string, len(widths))
 	if header {
+		io.WriteString(w, " ")
 		for i, name := range t.Names {
-			cells[i] = name.text + name.padding(widths[i])
+			if i > 0 {
+				repeat(w, " ", widths[i-1]-t.Names[i-1].width)
+				name.text = " | " + name.text
+			}
+			if i == len(t.Names)-1 {
+				name.text = strings.TrimRight(name.text, " ")
+			}
+			name.write(w)
 		}
-		fmt.Fprintf(w, " %s\n%s\n", strings.TrimRight(strings.Join(cells, " | "), " "), rule(widths...))
+		writeRule(w, widths...)
 	}
 	for _, row := range t.Rows {
+		io.WriteString(w, " ")
 		for i, cell := range row {
-			cells[i] = cell.padding(widths[i]) + cell.text
+			if i > 0 {
+				io.WriteString(w, " | ")
+			}
+			repeat(w, " ", widths[i]-cell.width)
+			cell.write(w)
 		}
-		fmt.Fprintf(w, " %s\n", strings.Join(cells, " | "))
+		io.WriteString(w, "\n")
 	}
 }
 
@@ -87,16 +123,35 @@ func (t Table) WriteExpanded(w io.Writer, before int) {
 		}
 	}
 	for n, row := range t.Rows {
-		fmt.Fprintf(w, "@ Row %d\n%s\n", before+n+1, rule(names, values))
+		fmt.Fprintf(w, "@ Row %d", before+n+1)
+		writeRule(w, names, values)
 		for i, cell := range row {
-			fmt.Fprintf(w, " %s%s | %s\n", t.Names[i].text, t.Names[i].padding(names), cell.text)
+			fmt.Fprintf(w, " %s%s | ", t.Names[i].text, t.Names[i].padding(names))
+			cell.write(w)
+			fmt.Fprintln(w)
 		}
 		fmt.Fprintln(w)
 	}
 }
 
-func rule(widths ...int) string {
-	return strings.Join(sliceutil.Map(widths, func(n int) string { return strings.Repeat("-", n+2) }), "+")
+// writeRule ends the line of a heading, and prints the line below it for columns of the given widths.
+func writeRule(w io.Writer, widths ...int) {
+	fmt.Fprintln(w)
+	for i, n := range widths {
+		if i > 0 {
+			io.WriteString(w, "+")
+		}
+		repeat(w, "-", n+2)
+	}
+	fmt.Fprintln(w)
+}
+
+// repeat prints a character n times. It does so in pieces, because a column may be megabytes wide.
+func repeat(w io.Writer, character string, n int) {
+	const piece = 128
+	for ; n > 0; n -= piece {
+		io.WriteString(w, strings.Repeat(character, min(n, piece)))
+	}
 }
 
 // Columns prints names in columns, from top to bottom. It uses as few lines as fit into a width of 80 characters.

@@ -3,6 +3,7 @@ package display
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -55,7 +56,7 @@ func (f *Format) text(dst, v []byte, c Color, quoted bool) []byte {
 	if f.Data {
 		return append(dst, v...)
 	}
-	dst = f.begin(dst, c)
+	dst = f.begin(slices.Grow(dst, len(v)), c)
 	for _, r := range string(v) {
 		switch {
 		case r == '\\' && !f.Color:

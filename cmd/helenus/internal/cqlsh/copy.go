@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cqlsh/csvcopy"
 	"github.com/helenusdb/helenus/cql/client/display"
 	"github.com/helenusdb/helenus/cql/client/script"
+	"github.com/helenusdb/helenus/internal/cgroup"
 )
 
 // copyCall is the arguments of COPY.
@@ -108,7 +109,7 @@ func (sh *shell) copy(ctx context.Context, c call) (err error) {
 	rows := &inlineRows{in: sh.in}
 	job := &csvcopy.Job{
 		Session: sh.session, Level: sh.level, Keyspace: p.keyspace, Table: p.table, Columns: p.columns, File: p.file, Path: sh.path,
-		TimeFormat: sh.format.TimeFormat, FieldLimit: sh.fieldLimit,
+		TimeFormat: sh.format.TimeFormat, FieldLimit: sh.fieldLimit, Memory: cgroup.ClientBuffers(),
 		Stdin: func() (string, error) { return rows.next(ctx) }, Stdout: flushing{sh.out.Writer}, Stderr: sh.out.stderr, Report: sh.report,
 	}
 	if job.Options, err = sh.copyOptions(p); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client/remote"
 	"github.com/helenusdb/helenus/cql/client/script"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -30,6 +31,10 @@ func (sh *shell) query(ctx context.Context, st script.Statement) error {
 	var traces [][]byte
 	for {
 		res, err := sh.session.Execute(ctx, st.Text, params, flags)
+		if ram.IsShortage(err) && p.counted && params.PageSize > 1 { // a small node cannot make a whole page of large rows
+			params.PageSize = max(params.PageSize/4, 1)
+			continue
+		}
 		if err != nil {
 			return sh.session.Explain(err)
 		}

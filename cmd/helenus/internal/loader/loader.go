@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/cgroup"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/internal/throttle"
 	"github.com/helenusdb/helenus/storage/merge"
@@ -97,6 +98,7 @@ func (in *input) load(ctx context.Context, o Options) (Counts, error) {
 		sources = append(sources, in.unflushed)
 	}
 	var done, total int64
+	shared := new(row.Meter) // lets the SSTables pass the buffer for large rows on to each other
 	for _, r := range readers {
 		p, err := r.Project(t)
 		if err == nil && r.Statistics().Partitioner != readers[0].Statistics().Partitioner {
@@ -106,7 +108,7 @@ func (in *input) load(ctx context.Context, o Options) (Counts, error) {
 			return Counts{}, fmt.Errorf("%s: %w", r.Descriptor(), err)
 		}
 		total += sliceutil.Sum(r.Statistics().Stats.PartitionSizes, func(b sstable.Bucket) int64 { return b.Count })
-		sources = append(sources, counted{p.StreamAhead(sstable.All(), readAhead), func() {
+		sources = append(sources, counted{sstable.Metered(p.StreamAhead(sstable.All(), readAhead), shared), func() {
 			if done++; o.Read != nil {
 				o.Read(done, total)
 			}
@@ -153,7 +155,8 @@ type feeder struct {
 	jobs    chan []step
 	told    time.Time
 	limit   *throttle.Limiter
-	paced   int64 // the rows for which the feeder has waited
+	memory  cgroup.Quota // for the rows that are queued or being sent
+	paced   int64        // the rows for which the feeder has waited
 }
 
 // send queues a job, unless ctx ends.
@@ -173,17 +176,33 @@ func (f *feeder) send(ctx context.Context, job []step) {
 	}
 }
 
+// sendRow queues the job for a row, which may be nil, once there is memory for it.
+func (f *feeder) sendRow(ctx context.Context, key []byte, r *row.Row) {
+	if r == nil {
+		return
+	}
+	const copies = 3 // in the job, in the request, and in the connection's buffer
+	size := sliceutil.Sum(r.Cells, func(c row.Cell) int64 { return int64(len(c.Path) + len(c.Value)) })
+	// A job that fails keeps its memory, but it also ends ctx.
+	if release, err := f.memory.Reserve(ctx, copies*size); err == nil {
+		f.send(ctx, append(f.row(key, r), func(*session) error {
+			release()
+			return nil
+		}))
+	}
+}
+
 func (f *feeder) partitions(ctx context.Context, source row.Source) error {
 	defer source.Close()
 	for p := source.Next(); p != nil; p = source.Next() {
 		f.Partitions++
 		f.send(ctx, f.deletion(f.where(p.Key, nil), "", p.Deletion))
-		f.send(ctx, f.row(p.Key, p.Static))
+		f.sendRow(ctx, p.Key, p.Static)
 		var open row.Cut
 		for u := p.Rows.Next(); u != nil && ctx.Err() == nil; u = p.Rows.Next() {
 			if u.Row != nil {
 				f.Rows++
-				f.send(ctx, f.row(p.Key, u.Row))
+				f.sendRow(ctx, p.Key, u.Row)
 				continue
 			}
 			if !u.Marker.Closed.IsLive() {

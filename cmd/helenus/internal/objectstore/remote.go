@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/cgroup"
 )
 
 // This file has what the stores behind a network share.
@@ -27,6 +28,7 @@ type retrier struct {
 	redirected func(error) bool
 	// reached says that a request has succeeded. Before that, silence more likely means a wrong address or missing credentials.
 	reached atomic.Bool
+	parts   cgroup.Quota // the memory of all uploads
 }
 
 func (r *retrier) do(ctx context.Context, request func() error) error {
@@ -82,7 +84,13 @@ const (
 // eachPart reads an object in parts, and repeats the upload of each part until it succeeds. The parts are numbered from 0. An object of at
 // most minPart bytes has exactly one part, even if it is empty.
 func (r *retrier) eachPart(ctx context.Context, size int64, from io.Reader, upload func(number int, part, md5Sum []byte) error) error {
-	part := make([]byte, min(size, max(minPart, size/maxParts+1)))
+	length := min(size, max(minPart, size/maxParts+1))
+	release, err := r.parts.Reserve(ctx, length)
+	if err != nil {
+		return err
+	}
+	defer release()
+	part := make([]byte, length)
 	for number := 0; number == 0 || size > 0; number, size = number+1, size-int64(len(part)) {
 		part = part[:min(int64(len(part)), size)]
 		if _, err := io.ReadFull(from, part); err != nil {

@@ -100,8 +100,10 @@ func (r *recordReader) read() (record, error) {
 	if n > maxFields {
 		return record{}, r.tooLarge(r.line)
 	}
-	if len(r.spare) < n {
-		r.spare = make([]string, max(n, 4096))
+	if len(line) > n*longField {
+		r.spare = make([]string, n)
+	} else if len(r.spare) < n {
+		r.spare = make([]string, max(n, sharedFields))
 	}
 	fields := r.spare[:n:n]
 	for i := range fields {
@@ -110,6 +112,10 @@ func (r *recordReader) read() (record, error) {
 	r.spare = r.spare[n:]
 	return record{line: r.line, raw: line, fields: fields}, nil
 }
+
+// Records share memory for sharedFields fields, which keeps all their lines alive. So a record whose fields have more than longField bytes
+// on average gets memory of its own.
+const sharedFields, longField = 256, 4 << 10
 
 // maxFields limits the fields of a record. No statement can bind that many values.
 const maxFields = 1 << 16

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client/display"
 	"github.com/helenusdb/helenus/cql/client/script"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/wire"
 )
 
 // FuzzRecord checks that any fields are read as they were written, and that any text can be read as CSV.
@@ -27,6 +28,11 @@ func FuzzRecord(f *testing.F) {
 			}
 			read(a + b)
 			text := d.appendRow(nil, 3, func(dst []byte, i int) []byte { return append(dst, want[i]...) })
+			var pieces strings.Builder
+			large := &largeRow{columns: slices.Repeat([]wire.ColumnSpec{{Type: types.TText}}, 3), values: [][]byte{[]byte(want[0]), []byte(a), []byte(b)}}
+			if err := (&options{dialect: d}).writeLarge(&pieces, large); err != nil || pieces.String() != string(text) {
+				t.Errorf("%q is written in pieces as %q: %v", text, &pieces, err)
+			}
 			if rec, err := read(string(text)); err != nil || rec.problem != nil || !slices.Equal(rec.fields, want) {
 				t.Errorf("%q is read as %q: %v, %v", text, rec.fields, rec.problem, err)
 			}

@@ -75,6 +75,10 @@ func (d *destination) write(pg page) error {
 			}
 			n = min(n, d.rowsPerFile-d.rows)
 		}
+		if pg.large != nil {
+			d.rows++
+			return d.writeLarge(d.out, pg.large)
+		}
 		if _, err := d.out.Write(pg.text[from:ends[n-1]]); err != nil {
 			return err
 		}

@@ -14,13 +14,22 @@ import (
 	"github.com/helenusdb/helenus/internal/throttle"
 )
 
-// chunkBytes is the size at which a chunk is full even if it has few rows.
-const chunkBytes = 1 << 20
+const (
+	// chunkBytes is the size at which a chunk is full even if it has few rows.
+	chunkBytes = 1 << 20
+	// A row takes textCopies times the memory of its text on its way to the server, plus rowOverhead bytes, plus fieldOverhead bytes for
+	// each field.
+	textCopies, rowOverhead, fieldOverhead = 6, 512, 64
+	// leastShare is the least memory for one connection, in bytes. A job with little memory opens fewer connections.
+	leastShare = 2 << 20
+)
 
 // chunk is a group of rows that one connection writes together.
 type chunk struct {
 	source  *source
 	records []record
+	// memory estimates the bytes that writing the chunk takes.
+	memory int
 	// timestamp is the first row's timestamp. Each further row gets a higher one, so that the later of two rows with one key wins.
 	timestamp int64
 	// The writer goroutine sets the field "written" to the number of rows that it has written, and the field "bad" to the rows that have
@@ -38,6 +47,8 @@ type load struct {
 	todo, done chan *chunk
 	limit      *throttle.Limiter
 	underWay   int
+	// share is the memory for one writer, and held is the memory of the chunks that are under way. Both are in bytes.
+	share, held int
 	// The field "read" counts the rows of all files. The field "lastSent" counts the rows of the latest chunk that a writer has taken.
 	read, lastSent, written, sources int
 }
@@ -63,12 +74,16 @@ func (j *Job) From(ctx context.Context) error {
 	}
 	var writers sync.WaitGroup
 	// Start two writers for each process, so that one can convert rows while the other waits for the server.
-	for range 2 * p.processes {
+	count := min(2*p.processes, max(p.Memory/leastShare, 1))
+	l.share = p.Memory / (count + 1)
+	for range count {
 		writers.Go(func() {
 			w := &writer{plan: p, statement: st}
 			defer w.close()
 			for c := range l.todo {
-				w.write(ctx, c)
+				if w.write(ctx, c); c.memory > 2*l.share {
+					w.dropBuffers()
+				}
 				l.done <- c
 			}
 		})
@@ -129,8 +144,8 @@ func (l *load) readChunk(s *source) (*chunk, error) {
 	if l.rate > 0 {
 		most = min(most, l.rate/10+1)
 	}
-	c := &chunk{source: s, records: make([]record, 0, most)}
-	for size := 0; len(c.records) < most && size < chunkBytes; {
+	c := &chunk{source: s, records: make([]record, 0, min(most, l.share/rowOverhead))}
+	for size := 0; len(c.records) < most && size < chunkBytes && c.memory < l.share; {
 		if l.read == l.maxRows {
 			return c, errEnough
 		}
@@ -140,6 +155,7 @@ func (l *load) readChunk(s *source) (*chunk, error) {
 		}
 		if l.read++; l.read > l.skipRows {
 			c.records, size = append(c.records, rec), size+len(rec.raw)
+			c.memory += textCopies*len(rec.raw) + rowOverhead + fieldOverhead*len(rec.fields)
 		}
 	}
 	return c, nil
@@ -156,8 +172,8 @@ func (l *load) send(ctx context.Context, c *chunk) error {
 		select {
 		case l.todo <- c:
 			l.underWay++
-			l.lastSent = len(c.records)
-			return nil
+			l.lastSent, l.held = len(c.records), l.held+c.memory
+			return l.awaitMemory()
 		case finished := <-l.done:
 			if err := l.account(finished); err != nil {
 				return err
@@ -167,9 +183,18 @@ func (l *load) send(ctx context.Context, c *chunk) error {
 	return ctx.Err()
 }
 
+// awaitMemory waits until the chunks that are under way leave memory for reading the next one.
+func (l *load) awaitMemory() (err error) {
+	for l.held > l.Memory && err == nil {
+		err = l.account(<-l.done)
+	}
+	return err
+}
+
 // account adds a finished chunk to the counts and records its bad rows. If it returns an error, no more chunks should be written.
 func (l *load) account(c *chunk) error {
 	l.underWay--
+	l.held -= c.memory
 	l.written += c.written
 	err := l.rejects.add(c)
 	l.meter.add(c.written + len(c.bad))

@@ -34,6 +34,8 @@ type Job struct {
 	TimeFormat string
 	// FieldLimit is the maximum size of a row, in bytes.
 	FieldLimit int
+	// Memory limits the bytes of all buffers together. Only a single row that needs more can exceed it.
+	Memory int
 
 	// Stdin returns the next line of STDIN, including its line ending, or io.EOF.
 	Stdin          func() (string, error)

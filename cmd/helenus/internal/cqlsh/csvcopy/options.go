@@ -157,7 +157,7 @@ func (o *options) read(j *Job) (unknown []string, err error) {
 	f := &o.format
 	g.check(f.True != "" && f.False != "" && !strings.EqualFold(f.True, f.False) && !strings.Contains(no, ","), "boolstyle", styles, "two words, such as 'yes,no'")
 
-	o.processes = min(g.number("numprocesses", min(max(runtime.NumCPU()-1, 1), 16), 1), 64)
+	o.processes = min(g.number("numprocesses", min(max(runtime.GOMAXPROCS(0)-1, 1), 16), 1), 64)
 	o.attempts, o.reportEvery = g.number("maxattempts", 5, 1), g.seconds("reportfrequency", 0.25)
 	o.rateFile, o.errFile = g.text("ratefile", ""), g.text("errfile", "import_"+j.Keyspace+"_"+j.Table+".err")
 

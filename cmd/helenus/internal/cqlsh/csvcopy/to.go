@@ -1,6 +1,7 @@
 package csvcopy
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/client/remote"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // maxReaders bounds the connections of COPY TO.
@@ -23,6 +25,8 @@ const maxReaders = 32
 type page struct {
 	text []byte
 	ends []int
+	// large, unless nil, is the page's only row. The page then has no text, and ends holds one 0.
+	large *largeRow
 }
 
 // To writes the table as CSV. The rows are in token order if they go to STDOUT, or if the table fits into one page.
@@ -52,14 +56,14 @@ func (j *Job) To(ctx context.Context) error {
 		failure = p.readTable(reading, pages)
 	}()
 	for pg := range pages {
-		if err != nil {
-			continue
+		if err == nil {
+			if err = out.write(pg); err != nil {
+				stop()
+			} else {
+				m.add(len(pg.ends))
+			}
 		}
-		if err = out.write(pg); err != nil {
-			stop()
-		} else {
-			m.add(len(pg.ends))
-		}
+		pg.large.release()
 	}
 	if err = cmp.Or(err, out.close()); err == nil && failure != nil {
 		err = j.Session.Explain(failure)
@@ -75,24 +79,32 @@ func (j *Job) To(ctx context.Context) error {
 // readTable reads the table, and sends its rows page by page to the channel. It splits a large table into token ranges, and reads the
 // ranges in parallel.
 func (p *plan) readTable(ctx context.Context, pages chan<- page) error {
-	whole := &reader{plan: p, text: p.selection(p.begin, p.end)}
+	count := min(p.processes*p.requests, maxReaders, max(p.Memory/leastShare, 1))
+	whole := &reader{plan: p, pager: newPager(p.Memory, count, p.pageSize), text: p.selection(p.begin, p.end)}
 	defer whole.close()
-	bounds := p.pieces(min(p.processes*p.requests, maxReaders))
+	bounds := p.pieces(count)
 	if p.File == "" || bounds == nil {
 		return whole.readAll(ctx, pages)
 	}
-	first, more, err := whole.read(ctx)
-	if err != nil {
-		return err
-	}
-	if !more {
-		pages <- first
-		return nil
+	// A table that would fit into one page is exported in order, even if the memory allows only smaller pages.
+	for rows, size := 0, 0; rows < p.pageSize && size < serverPageBytes; {
+		pg, more, err := whole.read(ctx)
+		if err != nil {
+			return err
+		}
+		if !more && rows == 0 {
+			pages <- pg
+			return nil
+		}
+		if pg.large.release(); !more {
+			return whole.readAll(ctx, pages) // the reader begins again
+		}
+		rows, size = rows+len(pg.ends), size+whole.lastBytes
 	}
 	readers, ctx := errgroup.WithContext(ctx)
 	for i := range len(bounds) - 1 {
 		readers.Go(func() error {
-			r := &reader{plan: p, text: p.selection(bounds[i], bounds[i+1])}
+			r := &reader{plan: p, pager: whole.pager, text: p.selection(bounds[i], bounds[i+1])}
 			defer r.close()
 			return r.readAll(ctx, pages)
 		})
@@ -142,10 +154,11 @@ func (p *plan) selection(begin, end *big.Int) string {
 // reader pages through a query over its own connection.
 type reader struct {
 	*plan
+	pager
 	text  string
 	conn  *client.Conn // nil if there is none
 	state []byte
-	// size is the size of the last page, in bytes.
+	// size is the size of the last page's text, in bytes.
 	size int
 }
 
@@ -168,22 +181,43 @@ func (r *reader) readAll(ctx context.Context, pages chan<- page) error {
 	}
 }
 
-// read returns the next page. A failed page is requested again with the same paging state, so no row is missed or duplicated.
+// read returns the next page. The caller must release its large row.
 func (r *reader) read(ctx context.Context) (pg page, more bool, err error) {
-	res, err := r.fetch(ctx)
-	for attempt := 1; err != nil; attempt++ {
-		if r.close(); attempt >= r.attempts || !client.Transient(err) || !backOff(ctx, attempt) {
-			return page{}, false, err
-		}
-		res, err = r.fetch(ctx)
+	res, release, err := r.fetchFitting(ctx)
+	if err != nil {
+		return page{}, false, err
 	}
-	pg = page{make([]byte, 0, r.size+r.size/8), make([]int, len(res.Rows))}
+	if r.adapt(res.Rows); r.large {
+		r.state = bytes.Clone(res.PagingState)
+		return page{ends: []int{0}, large: &largeRow{res.Metadata.Columns, res.Rows[0], release}}, r.state != nil, nil
+	}
+	defer release()
+	pg = page{text: make([]byte, 0, r.size+r.size/8), ends: make([]int, len(res.Rows))}
 	for i, row := range res.Rows {
 		pg.text = r.appendRow(pg.text, len(row), func(dst []byte, i int) []byte { return r.format.Append(dst, res.Metadata.Columns[i].Type, row[i]) })
 		pg.ends[i] = len(pg.text)
 	}
-	r.state, r.size = res.PagingState, len(pg.text)
+	r.state, r.size = bytes.Clone(res.PagingState), len(pg.text) // the state must not keep the whole answer in memory
 	return pg, r.state != nil, nil
+}
+
+// fetchFitting fetches as many rows as the memory of the client and of the node allows. A failed page is requested again with the same
+// paging state, so no row is missed or duplicated. Unless there is an error, the caller must call release when it is done with the rows.
+func (r *reader) fetchFitting(ctx context.Context) (res client.Result, release func(), err error) {
+	for attempt := 1; ; {
+		release = r.awaitTurn()
+		if res, err = r.fetch(ctx); err == nil {
+			return res, release, nil
+		}
+		release()
+		if r.close(); (errors.Is(err, client.ErrLargeAnswer) || ram.IsShortage(err)) && r.shrink() {
+			continue
+		}
+		if attempt >= r.attempts || !client.Transient(err) || !backOff(ctx, attempt) {
+			return res, nil, err
+		}
+		attempt++
+	}
 }
 
 func (r *reader) fetch(ctx context.Context) (res client.Result, err error) {
@@ -197,7 +231,10 @@ func (r *reader) fetch(ctx context.Context) (res client.Result, err error) {
 		r.conn.Timeout = r.pageWait
 	}
 	defer context.AfterFunc(ctx, r.conn.Close)()
-	q := wire.Query{Text: []byte(r.text), QueryParams: wire.QueryParams{Consistency: r.Level, PageSize: int32(r.pageSize), PagingState: r.state}}
+	if r.conn.MaxAnswer = r.pageBytes; r.large {
+		r.conn.MaxAnswer = 0
+	}
+	q := wire.Query{Text: []byte(r.text), QueryParams: wire.QueryParams{Consistency: r.Level, PageSize: int32(r.rows), PagingState: r.state}}
 	if res, err = r.conn.Do(wire.OpQuery, q.Append(nil, r.conn.Version())); err == nil && res.Metadata == nil {
 		err = errors.New("the answer does not describe its columns")
 	}

@@ -76,6 +76,11 @@ func (w *writer) close() {
 	}
 }
 
+// dropBuffers frees the buffers after a large row. Otherwise each writer would come to hold such a row.
+func (w *writer) dropBuffers() {
+	w.rows, w.values, w.bytes, w.bodies, w.batch = nil, nil, nil, nil, wire.Batch{}
+}
+
 // write sends the rows of the chunk c, and records in c which rows were written and which were rejected.
 func (w *writer) write(ctx context.Context, c *chunk) {
 	var batches [][]row

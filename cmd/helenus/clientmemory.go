@@ -1,0 +1,57 @@
+package main
+
+import (
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"slices"
+	"sync"
+)
+
+// clientVerbs lists the verbs that talk to a running node, and so may run in that node's container.
+var clientVerbs = []string{"cqlsh", "nodetool", "bench", "backup", "restore", "migrate", "sstable", "fql", "feed", "diagnose"}
+
+// A node leaves a quarter of its container free, so a client aims at 1/clientPart. The Go runtime needs about clientBase bytes besides the
+// live heap.
+const clientPart, clientBase = 6, 12 << 20
+
+// boundClient keeps the garbage of a client from filling a container of the given size in bytes. It returns a function that ends this.
+//
+// A client with a container to itself may need more than its share, and a fixed limit would then make the collector run all the time. So
+// after each collection, the limit is set a little above the live heap if that is larger.
+func boundClient(verb string, container int64) (end func()) {
+	if container == 0 || !slices.Contains(clientVerbs, verb) || os.Getenv("GOMEMLIMIT") != "" || os.Getenv("GOGC") != "" {
+		return func() {}
+	}
+	b := &heapBound{share: container / clientPart}
+	before := debug.SetMemoryLimit(-1)
+	b.adjust()
+	return func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.ended = true
+		debug.SetMemoryLimit(before)
+	}
+}
+
+// heapBound sets the Go runtime's memory limit for a client.
+type heapBound struct {
+	share int64
+	mu    sync.Mutex // guards ended
+	ended bool
+}
+
+// adjust sets the limit, and has itself called again after the next collection.
+func (b *heapBound) adjust() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.ended {
+		return
+	}
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(sample)
+	live := int64(sample[0].Value.Uint64())
+	debug.SetMemoryLimit(max(b.share, clientBase+live+live/4))
+	runtime.AddCleanup(new(*int), (*heapBound).adjust, b)
+}

@@ -1,0 +1,66 @@
+package csvcopy
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/hex"
+	"io"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/wire"
+)
+
+// largeRow is a row whose CSV text is written in pieces, because the whole text would take several times the row's memory.
+type largeRow struct {
+	columns []wire.ColumnSpec
+	values  [][]byte
+	endTurn func()
+}
+
+// release frees the row, and lets a reader fetch another large one. It does nothing for nil.
+func (r *largeRow) release() {
+	if r != nil {
+		r.columns, r.values = nil, nil
+		r.endTurn()
+	}
+}
+
+// writeLarge writes the text that dialect.appendRow would make of the row.
+func (o *options) writeLarge(to io.Writer, r *largeRow) error {
+	w := bufio.NewWriterSize(to, 64<<10) // keeps the first error
+	plainHex := !strings.ContainsAny(o.delimiter+o.quote+o.escape, "x0123456789abcdef")
+	for i, v := range r.values {
+		if i > 0 {
+			w.WriteString(o.delimiter)
+		}
+		switch t := r.columns[i].Type; {
+		case v != nil && t.Kind == types.Blob && plainHex:
+			w.WriteString("0x")
+			hex.NewEncoder(w).Write(v)
+		case v != nil && t.IsString() && t.Validate(v) == nil:
+			o.writeProtected(w, v)
+		default:
+			o.writeProtected(w, o.format.Append(nil, t, v))
+		}
+	}
+	w.WriteString("\r\n")
+	return w.Flush()
+}
+
+// writeProtected escapes and quotes a field as dialect.protect does, but without a copy.
+func (d *dialect) writeProtected(w *bufio.Writer, field []byte) {
+	if bytes.ContainsAny(field, d.delimiter+"\r\n") || d.escape == d.quote && bytes.Contains(field, []byte(d.quote)) {
+		w.WriteString(d.quote)
+		defer w.WriteString(d.quote)
+	}
+	from := 0
+	for i, c := range field {
+		if d.special[c] && (bytes.HasPrefix(field[i:], []byte(d.quote)) || bytes.HasPrefix(field[i:], []byte(d.escape))) {
+			w.Write(field[from:i])
+			w.WriteString(d.escape)
+			from = i
+		}
+	}
+	w.Write(field[from:])
+}
