@@ -79,13 +79,15 @@ func costs(t *testing.T, size int) map[string]cost {
 	})
 	measure("compare", func() { a.nodetool("repair --full k") })
 	checkSecondAlone()
-	before := b.storedMB()
-	if measure("stream", func() { b.nodetool("rebuild") }); b.storedMB()-before < costMB {
-		t.Errorf("the rebuild has brought only %d MB", b.storedMB()-before)
-	}
-	b.nodetool("compact k")
 	a.cqlsh("ALTER KEYSPACE k" + replication(1))
 	measure("cleanup", onBoth("cleanup k"))
+	before := a.storedMB()
+	measure("stream", func() { b.nodetool("decommission --force") })
+	share := float64(a.storedMB()-before) / costMB // only the rows of the second node move
+	if share <= 0 {
+		t.Fatal("the decommission has streamed nothing")
+	}
+	found["stream"] = cost{found["stream"].ms / share, found["stream"].allocated / share}
 	must(t, r.check(a.dial(), cql.One, count))
 	measure("index", func() {
 		a.cqlsh("CREATE INDEX i ON k.t (c) USING 'sai'")

@@ -109,7 +109,9 @@ func (r *recordReader) read() (record, error) {
 	for i := range fields {
 		fields[i], rest, _ = strings.Cut(rest, r.delimiter)
 	}
-	r.spare = r.spare[n:]
+	if r.spare = r.spare[n:]; len(r.spare) == 0 {
+		r.spare = nil // even an empty slice would keep the lines alive
+	}
 	return record{line: r.line, raw: line, fields: fields}, nil
 }
 

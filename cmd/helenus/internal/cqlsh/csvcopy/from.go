@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 	"sync"
 	"time"
 
@@ -165,6 +166,11 @@ func (l *load) readChunk(s *source) (*chunk, error) {
 func (l *load) send(ctx context.Context, c *chunk) error {
 	if len(c.records) == 0 {
 		return ctx.Err()
+	}
+	if c.memory > l.Memory {
+		// Reading and writing such a row each leave several copies as garbage, faster than the collector would notice.
+		debug.FreeOSMemory()
+		defer debug.FreeOSMemory()
 	}
 	_ = l.limit.Wait(ctx, int64(l.lastSent)) // the end of ctx is handled below
 	c.timestamp = l.Session.Clock.Reserve(len(c.records))
