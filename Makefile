@@ -25,7 +25,7 @@ RELEASED ?= eac56afa 11f918d7 ba541cb4
 # It also upgrades the running change feeds of these builds.
 WITH_FEEDS ?= 11f918d7 ba541cb4
 
-NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year model indexes powercuts sweep hurried first-starts abuse multiply instructions \
+NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year model indexes powercuts small sweep hurried first-starts abuse multiply instructions \
 	clients tutorial sstables encryption stores feeds medusa migrate migrate-live versions alerts platforms kubernetes release-test
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
@@ -128,7 +128,7 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 	TEST_TIER=2 $(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
 
 ##@ Long campaigns of generated cases
-.PHONY: fuzz model indexes powercuts sweep hurried first-starts simulate simulate-large simulate-repair year simulate-migration badweek versions planted abuse multiply
+.PHONY: fuzz model indexes powercuts small sweep hurried first-starts simulate simulate-large simulate-repair year simulate-migration badweek versions planted abuse multiply
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
@@ -141,6 +141,9 @@ indexes: ## 100,000 random operations and 5,000 power cuts, after which indexes 
 
 powercuts: ## CUTS (20000) random power cuts of the storage engine, each opened and compared
 	HELENUS_CUTS=$(CUTS) $(GO) test -tags invariants ./storage -run TestPowerCuts -count=1 -timeout 0 -v | grep -v -e '^=== ' -e '^    --- PASS'
+
+small: build ## 20 seeds (or TEST_SEEDS) of nodes and clients in containers of 128 to 512 MiB, with values of all sizes (needs Linux and unshare)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test ./small -run TestSmallContainers -count=1 -timeout 0 -v
 
 sweep: ## every kind of file with failing writes and damage, every pair of operations, and histories of the schema; CI runs a sample
 	cd cmd/helenus/internal/sweep && TEST_TIER=3 HELENUS_SWEEP=all $(GO) test -tags invariants -count=1 -timeout 0 -parallel 8
@@ -278,7 +281,7 @@ neon: ## compare the vector distances in arm64's NEON instructions with those in
 	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
 
 ##@ Benchmarks
-.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense instructions bench-serial bench-feed bench-storage bench-copy bench-migrate restart wide
+.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense instructions bench-serial bench-feed bench-storage bench-values bench-copy bench-migrate restart wide
 
 bench: build ## Helenus, Cassandra and a server that stores nothing in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
@@ -324,6 +327,9 @@ instructions: build ## the instructions of a write, a read and two searches, hel
 
 bench-serial: build ## the time of a request that only one core can spend, on one node and on three, and one connection on one core and on two
 	cd integration && $(GO) run ./bench -serial $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
+bench-values: build ## the cost of compacting, repairing and streaming a megabyte, in values of 100 KB and of 10 MB (needs Linux and unshare)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test ./small -run TestCostOfLargeValues -count=1 -timeout 0 -v
 
 bench-feed: build ## a change feed on three nodes at 5,000 writes a second: its delay, its cost, its highest rate, and the time for a new runner
 	cd integration && $(GO) run ./bench -feed 5000 $(BENCHFLAGS) $(CURDIR)/$(BIN)

@@ -18,7 +18,7 @@ import (
 const module = "github.com/helenusdb/helenus"
 
 // importedAnywhere lists the helpers that every package may import.
-const importedAnywhere = "cql/tuning internal/backoff internal/dialer internal/immutable internal/invariant internal/longlock " +
+const importedAnywhere = "cql/tuning internal/backoff internal/cgroup internal/dialer internal/immutable internal/invariant internal/longlock " +
 	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/sliceutil internal/wake internal/keylock internal/throttle"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
@@ -34,7 +34,7 @@ var allowedImports = map[string]string{
 
 	"cmd/helenus": "cluster/instance/protections cluster cluster/admin cluster/foreign cluster/instance cluster/instance/config cluster/localring cluster/metadata " +
 		"cluster/migration cmd/helenus/fql cmd/helenus/internal/backup cmd/helenus/internal/cqlsh cmd/helenus/internal/loader " +
-		"cmd/helenus/internal/management cmd/helenus/internal/progressbar cmd/helenus/internal/testserver cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
+		"cmd/helenus/internal/management cmd/helenus/internal/orphans cmd/helenus/internal/progressbar cmd/helenus/internal/testserver cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
 		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks internal/testutil/faults storage/format " +
 		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
 		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka cluster/instance/outside " +
@@ -42,6 +42,7 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/firststart": "cluster cluster/instance cluster/instance/secret cluster/metadata cmd/helenus/internal/cqlsh cql " +
 		"internal/textfile storage/vfs",
 	"cmd/helenus/internal/objectstore": "storage/vfs cmd/helenus/internal/awskeys",
+	"cmd/helenus/internal/orphans":     "",
 	"cmd/helenus/internal/awskeys":     "",
 
 	"cmd/helenus/internal/kafka":      "cluster/feed cluster/feed/envelope cluster/instance/sinks cluster/metadata cql/token cmd/helenus/internal/awskeys",
@@ -70,7 +71,7 @@ var allowedImports = map[string]string{
 	"cluster/instance/insight": "cluster cluster/admin cluster/history cql/schema cql/statements internal/redact storage/vfs",
 
 	"cluster/localring": "cluster/faultnet cluster/instance cluster/instance/config storage/vfs",
-	"cluster/instance": "internal/socket cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
+	"cluster/instance": "internal/socket storage/commitlog cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
 		"cluster/internal/seeds cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
 		"cql/certs cql/guardrail internal/latency cql/schema cql/server internal/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
@@ -320,6 +321,7 @@ var allowedImports = map[string]string{
 	"cql/tuning":           "cql",
 	"cql":                  "",
 
+	"internal/cgroup":                "",
 	"internal/backoff":               "",
 	"internal/dialer":                "",
 	"internal/harness":               "internal/memnet",
