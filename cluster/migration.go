@@ -42,25 +42,25 @@ type MigrationPort struct {
 }
 
 // MigrationPort returns the port of an open node.
-func (n *Node) MigrationPort() MigrationPort {
-	return MigrationPort{
+func (n *Node) MigrationPort() *MigrationPort {
+	return &MigrationPort{
 		life: n.life, self: n.self, view: n.view, meta: n.meta, net: n.net, peers: n.peers,
 		uuids: n.uuids, replica: n.replica, coord: n.coord, bar: n.bar, truncator: n.Truncator,
 	}
 }
 
 // Self returns this node.
-func (p MigrationPort) Self() *ring.Node { return p.self }
+func (p *MigrationPort) Self() *ring.Node { return p.self }
 
 // State returns the current metadata state, and a channel that is closed when a newer state replaces it.
-func (p MigrationPort) State() (*metadata.State, <-chan struct{}) {
+func (p *MigrationPort) State() (*metadata.State, <-chan struct{}) {
 	s := p.view.State()
 	return s.Meta, s.Replaced
 }
 
 // Propose replaces the migration's record in the metadata log with the given record. It returns false if another change of the record came
 // first. After an error the outcome is unknown.
-func (p MigrationPort) Propose(ctx context.Context, next metadata.Migration) (bool, error) {
+func (p *MigrationPort) Propose(ctx context.Context, next metadata.Migration) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, ringview.ChangeTimeout)
 	defer cancel()
 	step, err := p.meta.StepTo(ctx, format.V6)
@@ -76,7 +76,7 @@ func (p MigrationPort) Propose(ctx context.Context, next metadata.Migration) (bo
 
 // Serve registers f to answer the migration's calls from other nodes. Each call waits until this node's metadata are as new as the
 // caller's.
-func (p MigrationPort) Serve(f func(ctx context.Context, body []byte) ([]byte, error)) {
+func (p *MigrationPort) Serve(f func(ctx context.Context, body []byte) ([]byte, error)) {
 	if p.peers == nil {
 		return
 	}
@@ -96,7 +96,7 @@ func (p MigrationPort) Serve(f func(ctx context.Context, body []byte) ([]byte, e
 }
 
 // Call sends a request of the migration to another node, and waits for the answer.
-func (p MigrationPort) Call(to *ring.Node, body []byte, timeout time.Duration) (answer []byte, err error) {
+func (p *MigrationPort) Call(to *ring.Node, body []byte, timeout time.Duration) (answer []byte, err error) {
 	if !p.view.Alive(to) {
 		return nil, errors.New("it is down")
 	}
@@ -104,7 +104,7 @@ func (p MigrationPort) Call(to *ring.Node, body []byte, timeout time.Duration) (
 }
 
 // Stored reads from all replicas and returns the merged partitions, including their tombstones.
-func (p MigrationPort) Stored(ctx context.Context, rd *request.Read) (row.Source, error) {
+func (p *MigrationPort) Stored(ctx context.Context, rd *request.Read) (row.Source, error) {
 	placement, err := p.view.Placement(rd.Table)
 	if err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (p MigrationPort) Stored(ctx context.Context, rd *request.Read) (row.Source
 
 // Empty truncates a table on all nodes. Before the call, the migration must have listed the table in metadata.Migration.Emptying, and all
 // nodes must have received that metadata change.
-func (p MigrationPort) Empty(t *schema.Table) error {
+func (p *MigrationPort) Empty(t *schema.Table) error {
 	before := p.view.Metadata()
 	if err := p.truncator.TruncateAll(t, p.coord.Timeouts().Truncate); err != nil || !p.view.MovedSince(before) {
 		return err
@@ -123,18 +123,18 @@ func (p MigrationPort) Empty(t *schema.Table) error {
 }
 
 // Leaves reports whether this node has left its cluster, or is leaving it and can no longer turn back.
-func (p MigrationPort) Leaves() bool { return p.life.Retiring() || p.life.Expelled() }
+func (p *MigrationPort) Leaves() bool { return p.life.Retiring() || p.life.Expelled() }
 
 // CheckBatchLog returns an error if this node's batch log holds a batch that is older than the given age. The node may still replay such a
 // batch.
-func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
+func (p *MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 	err := p.replica.Batches(age, func(coordinator.KeptBatch) { found = errors.New("it has logged batches to complete") })
 	return cmp.Or(err, found)
 }
 
 // Bar blocks new writes, imports and restores in the given keyspaces for the duration d. It waits for the running writes, and fails if an
 // import or a restore is running in those keyspaces. Each call cancels the block that the previous call has set.
-func (p MigrationPort) Bar(ctx context.Context, keyspaces []string, d time.Duration) error {
+func (p *MigrationPort) Bar(ctx context.Context, keyspaces []string, d time.Duration) error {
 	if err := p.bar.Bar(keyspaces, d); err != nil || len(keyspaces) == 0 {
 		return err
 	}

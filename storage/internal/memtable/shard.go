@@ -212,7 +212,11 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 			// The mutation may write the same row twice, and the second version may then be the older one. A row is surely not such a
 			// repeat if its prefix is above the prefixes of all earlier rows in the mutation.
 			s.putRow(l, p, prefix, c.Encoded, body, newest && (first || prefix > passed))
-			clear(s.values) // they would keep the whole mutation in memory, and after a replay the whole segment of the log
+			// The values would keep the whole mutation in memory, and after a replay the whole segment of the log. A call of clear would
+			// cost each write 50 instructions.
+			for v := s.values; len(v) > 0; v = v[1:] {
+				v[0] = nil
+			}
 			passed = max(passed, prefix)
 		case c.Static:
 			p.static, p.statics = s.putVersion(l, p, p.static, p.statics, c.Encoded, true)
