@@ -13,15 +13,25 @@ import (
 )
 
 // These types belong to the parts of a node, which packages outside the folder cluster cannot import.
+
 type (
+	// NativeTransport is the CQL server, which the node turns on and off.
 	NativeTransport = clients.NativeTransport
-	Reach           = clients.Reach
-	FeedSink        = feedhost.FeedSink
-	Facts           = report.Facts
-	Inspected       = report.Inspected
-	Inspector       = report.Inspector
-	Member          = report.Member
-	View            = report.View
+	// Reach is a change of a node that clients are told of.
+	Reach = clients.Reach
+	// FeedSink is a destination of change feeds.
+	FeedSink = feedhost.FeedSink
+	// Facts are what the program around the node adds to its reports.
+	Facts = report.Facts
+	// Inspected answers those questions of the Inspector that the node itself cannot.
+	Inspected = report.Inspected
+	// Inspector asks all nodes about their health.
+	Inspector = report.Inspector
+	// Member describes one node in a View.
+	Member = report.Member
+	// View is what a node knows about its cluster.
+	View = report.View
+	// SnapshotOptions configure the automatic snapshots.
 	SnapshotOptions = tableops.SnapshotOptions
 )
 

@@ -79,7 +79,7 @@ func (f File) Load(fsys vfs.FS, dir string) ([]byte, error) {
 		return content, err
 	}
 	text, err := vfs.Unseal(content)
-	if err != nil || f.seal == alwaysSealed && len(text) == len(content) {
+	if err != nil || f.seal != sealed && len(text) == len(content) {
 		return nil, damageError{fmt.Errorf("%s: %w", f.Path(dir), vfs.ErrDamaged)}
 	}
 	return text, nil
