@@ -1,10 +1,13 @@
 package firststart
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -44,6 +47,37 @@ func TestFilesTakenAway(t *testing.T) {
 			if err := b.start(); err != nil {
 				t.Error(err)
 			}
+		}
+	})
+}
+
+// TestAbsentReplica writes a row while a replica is down and gets no hint. That replica must have the row when it is ready.
+func TestAbsentReplica(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		c := newCompose(t, 2)
+		c.noHints = true
+		founder, other, ended := c.boxes[0], c.boxes[1], make(chan error)
+		c.write("1.cql", createKeyspace, "CREATE TABLE k.t (k int PRIMARY KEY)", "CONSISTENCY TWO", "SELECT * FROM k.t")
+		c.write("2.cql", "THIS IS NO CQL")
+		go func() { ended <- founder.start() }()
+		other.runUntil(interruption{kills: true, after: 20 * time.Second})
+		if err := <-ended; !hasCode(err, cql.CodeSyntax) {
+			t.Fatal(err)
+		}
+
+		c.write("2.cql", "INSERT INTO k.t (k) VALUES (1)")
+		go func() { ended <- founder.start() }()
+		time.Sleep(20 * time.Second)
+		if err := errors.Join(other.start(), <-ended); err != nil {
+			t.Fatal(err)
+		}
+		conn, err := client.Dial(harness.Context(t), other.host+":9042", client.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		if res, err := conn.Query("SELECT * FROM k.t WHERE k = 1"); err != nil || len(res.Rows) != 1 {
+			t.Errorf("the replica has %d rows: %v", len(res.Rows), err)
 		}
 	})
 }

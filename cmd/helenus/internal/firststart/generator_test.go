@@ -40,6 +40,7 @@ type compose struct {
 	t        *testing.T
 	password string
 	initDir  string // "" for no init files
+	noHints  bool
 	boxes    []*box
 	log      site.Log
 	// blows counts the interruptions that may make a statement run twice.
@@ -108,6 +109,9 @@ func (b *box) launch(ctx context.Context, p *localring.Process, fs vfs.FS) error
 	}
 	if b.password != "" {
 		cfg.Superuser.Password, cfg.Authorizer = b.password, "CassandraAuthorizer"
+	}
+	if _, err := cfg.Set("the test", "hinted_handoff_enabled", fmt.Sprint(!b.noHints)); err != nil {
+		return err
 	}
 	log := slog.New(slog.NewTextHandler(&b.log, nil)).With(slog.String("at", b.host))
 	budget, unshared := instance.Share(cfg, 8)
