@@ -18,7 +18,7 @@ import (
 const module = "github.com/helenusdb/helenus"
 
 // importedAnywhere lists the helpers that every package may import.
-const importedAnywhere = "cql/tuning internal/backoff internal/cgroup internal/dialer internal/immutable internal/invariant internal/longlock " +
+const importedAnywhere = "cql/errorcount cql/tuning internal/backoff internal/cgroup internal/dialer internal/immutable internal/invariant internal/longlock " +
 	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/sliceutil internal/wake internal/keylock internal/throttle"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
@@ -66,6 +66,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/feature": "",
 	"internal/event":           "",
 	"internal/cost":            "",
+	"cql/errorcount":           "cql",
 	"cql/statements":           "cql/schema cql/types",
 	"cluster/history":          "cql/statements storage/vfs storage/smallfile",
 	"cluster/instance/insight": "cluster cluster/admin cluster/history cql/schema cql/statements internal/redact storage/vfs",

@@ -34,8 +34,6 @@ const (
 // ErrBacklog refuses a request that would wait too long. The request had no effect.
 var ErrBacklog = &cql.Error{Code: cql.CodeOverloaded, Message: "Server is overloaded"}
 
-var backlogAnswer = wire.AppendError(nil, cql.V4, ErrBacklog) // the same in all versions
-
 // backlog tracks a burst of requests that were read from the socket at once. The requests that wait too long in it are refused.
 type backlog struct {
 	patience time.Duration // 0 if there is no backlog
@@ -89,7 +87,7 @@ func (c *Conn) shed(e *wire.Envelope) bool {
 		c.srv.lastShed.Store(new(time.Now()))
 	}
 	if b.late {
-		c.send(e.Version, e.Stream, wire.OpError, func(b []byte) []byte { return append(b, backlogAnswer...) })
+		c.sendError(e.Stream, failureOf(e, ErrBacklog))
 	} else if !e.Copied && len(c.in.b) > keptChunk && len(e.Body) < keptChunk {
 		// Copy the body, because otherwise one slow request would keep the whole large read buffer alive.
 		e.Body, e.Copied = bytes.Clone(e.Body), true

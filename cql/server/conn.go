@@ -320,10 +320,11 @@ func (c *Conn) fault(f *wire.Fault) bool {
 		c.srv.logFault(c, f)
 	}
 	if f.Legacy != 0 {
+		c.srv.history.errors.Add(f.Err.Code)
 		c.output().AddRaw(wire.AppendLegacyError(nil, f.Legacy, f.Err))
 		return false
 	}
-	c.send(v, f.Stream, wire.OpError, func(dst []byte) []byte { return wire.AppendError(dst, v, f.Err) })
+	c.sendError(f.Stream, Failure{Version: v, Err: f.Err})
 	c.faults++
 	return !f.Close && c.faults < maxFaults
 }

@@ -168,7 +168,7 @@ func (c *Conn) refuse(e *wire.Envelope, err error) {
 		c.srv.log.Error("message failed", slog.String("client", c.remote.String()), slog.String("opcode", e.Opcode.String()),
 			slog.String("error", err.Error()))
 	}
-	c.send(e.Version, e.Stream, wire.OpError, func(dst []byte) []byte { return wire.AppendError(dst, e.Version, answer) })
+	c.sendError(e.Stream, failureOf(e, answer))
 }
 
 // This method answers a message that is not allowed in the connection's current stage. As with other protocol errors, two such messages in

@@ -8,15 +8,17 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/errorcount"
 )
 
 // maxSeen is the number of addresses that a History keeps for each protocol version.
 const maxSeen = 100
 
-// History records who has connected. It can outlive a Server. The zero value is empty. Source:
+// History records who has connected, and which errors they got. It can outlive a Server. The zero value is empty. Source:
 // org.apache.cassandra.transport.ProtocolVersionTracker.
 type History struct {
 	logins, failedLogins atomic.Int64
+	errors               errorcount.Counter
 
 	mu   sync.Mutex // guards seen
 	seen [cql.V6 + 1][]Seen
@@ -52,3 +54,6 @@ func (h *History) Clear() {
 
 // Logins returns the numbers of successful and failed logins.
 func (h *History) Logins() (successful, failed int64) { return h.logins.Load(), h.failedLogins.Load() }
+
+// Errors returns the numbers of errors that were sent to clients.
+func (h *History) Errors() errorcount.Counts { return h.errors.Load() }

@@ -31,7 +31,7 @@ func (c *Conn) turnAway(e *wire.Envelope, reason error) (answered bool) {
 	} else {
 		answer, _ := wire.AsError(reason)
 		h.Opcode = wire.OpError
-		out.End(wire.AppendError(out.Begin(), e.Version, answer), h, nil)
+		out.End(c.appendError(out.Begin(), failureOf(e, answer)), h, nil)
 	}
 	c.socket.Lock()
 	defer c.socket.Unlock()

@@ -155,7 +155,7 @@ func (r *Request) Reply(op wire.Opcode, buf []byte) {
 		return
 	}
 	if r.moved {
-		if r.watched.end.CompareAndSwap(unanswered, answered) {
+		if r.watched.end.CompareAndSwap(unanswered, answered) || r.watched.end.Load() == answered { // see replyError
 			c.enqueue(out)
 		} else {
 			putOutput(out)
@@ -203,7 +203,10 @@ func (r *Request) Flush() {
 }
 
 // Error answers with the *cql.Error that err wraps, or else with a server error, which is logged.
-func (r *Request) Error(err error) {
+func (r *Request) Error(err error) { r.ErrorOf(nil, err) }
+
+// ErrorOf is like Error, and tells the connection's FailureCounter what has failed.
+func (r *Request) ErrorOf(subject any, err error) {
 	e, ok := wire.AsError(err)
 	gone := r.conn.ctx.Err()
 	if gone != nil && r.watched != nil && r.watched.watch.Reads {
@@ -214,7 +217,7 @@ func (r *Request) Error(err error) {
 		r.conn.srv.log.Error("request failed", slog.String("client", r.conn.remote.String()), slog.String("opcode", r.Opcode.String()),
 			slog.String("error", err.Error()))
 	}
-	r.Reply(wire.OpError, wire.AppendError(r.Begin(), r.Version, r.conn.srv.noteFailure(e)))
+	r.replyError(r.conn.srv.noteFailure(e), subject)
 }
 
 // Detach allows Serve to return before r is answered. Any goroutine can then answer r. Data decoded from Body stays valid. Serve must call
@@ -331,7 +334,7 @@ func (r *Request) panicked(p any) {
 	r.conn.srv.log.Error("panic in a request", slog.String("client", r.conn.remote.String()),
 		slog.String("opcode", r.Opcode.String()), slog.Any("panic", p), slog.String("stack", string(debug.Stack())))
 	if !r.done && (!r.detached || r.moved || r.relieved != nil) {
-		r.Reply(wire.OpError, wire.AppendError(r.Begin(), r.Version, cql.Serverf("Internal error: %v", p)))
+		r.replyError(cql.Serverf("Internal error: %v", p), nil)
 	}
 }
 

@@ -118,7 +118,8 @@ func (r *Request) answerInstead(err error) {
 	c := r.conn
 	e, _ := wire.AsError(err)
 	out := c.newOutput()
-	out.End(wire.AppendError(out.Begin(), r.Version, c.srv.noteFailure(e)), wire.Header{Version: r.Version, Response: true, Stream: r.Stream, Opcode: wire.OpError}, nil)
+	f := Failure{Version: r.Version, Opcode: r.Opcode, Body: r.Body, Err: c.srv.noteFailure(e), Running: true}
+	out.End(c.appendError(out.Begin(), f), wire.Header{Version: r.Version, Response: true, Stream: r.Stream, Opcode: wire.OpError}, nil)
 	c.enqueue(out)
 	c.srv.lost.Add(1)
 	c.left()
