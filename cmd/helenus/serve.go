@@ -55,6 +55,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	if !f.Memory {
 		o.DataDir = vfs.Slashed(cfg.DataDir)
 	}
+	o.Boot = firststart.Boot()
 	start, err := firststart.Prepare(o)
 	if err != nil {
 		return err

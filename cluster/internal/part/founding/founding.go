@@ -4,7 +4,6 @@
 package founding
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -128,7 +127,6 @@ func (f *Service) Upsets() uint64 {
 
 // Spread brings the rows of the init files to all their replicas. The files write at the level ONE, and often while replicas are still
 // starting. A node that stays away does not hold the cluster up for long, because hints and repairs will bring it the rows.
-// Spread also syncs the rows on this node, because no later start will write them again.
 func (f *Service) Spread(ctx context.Context) error {
 	for begun := time.Now(); !f.IsAlone() && f.opts.Cluster.HasPeers(); {
 		before, err := f.Upsets(), f.Unrest()
@@ -146,8 +144,11 @@ func (f *Service) Spread(ctx context.Context) error {
 			return err
 		}
 	}
-	return cmp.Or(ctx.Err(), f.opts.Engine.Sync())
+	return ctx.Err()
 }
+
+// Sync makes the rows that the init files have written to this node durable.
+func (f *Service) Sync() error { return f.opts.Engine.Sync() }
 
 // sharedRanges returns the ranges with several replicas, of all tables that init files can write to.
 func (f *Service) sharedRanges() (parts []coordinator.Part) {

@@ -29,6 +29,8 @@ type Batch struct {
 	Consistency cql.Consistency
 	// Repeats says that the next new statement may have been applied already. Run clears it when that statement has succeeded.
 	Repeats bool
+	// Before is called with the first word of each statement that is about to run. Its error ends the file.
+	Before func(verb string) error
 
 	session        *remote.Session
 	stdout, stderr io.Writer
@@ -40,7 +42,7 @@ func NewBatch(ctx context.Context, connect func(context.Context) (net.Conn, erro
 	if err != nil {
 		return nil, err
 	}
-	return &Batch{Consistency: cql.One, session: session, stdout: stdout, stderr: stderr}, nil
+	return &Batch{Consistency: cql.One, Before: func(string) error { return nil }, session: session, stdout: stdout, stderr: stderr}, nil
 }
 
 // Close closes the connection.
@@ -89,6 +91,9 @@ func (b *Batch) Run(ctx context.Context, path string, done int, ran func(count i
 		case first == "USE" && count <= done:
 			_ = sh.execute(ctx, st) // a later statement may have dropped the keyspace
 		case count > done || setsUp:
+			if failure = b.Before(first); failure != nil {
+				break
+			}
 			if b.Repeats {
 				st = sh.prepareRepeat(ctx, st)
 			}

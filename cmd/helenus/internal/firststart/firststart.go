@@ -40,6 +40,8 @@ type Options struct {
 	// DataDir is the node's folder in FS, or "" if the node keeps its data in memory.
 	FS      vfs.FS
 	DataDir string
+	// Boot changes with each start of the machine. If it is empty, each statement is synced.
+	Boot string
 
 	Stdout, Stderr io.Writer
 	Log            *slog.Logger
@@ -64,7 +66,7 @@ func Prepare(o Options) (*Start, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Start{opts: o, mark: mark{fs: o.FS, dir: o.DataDir}, isNew: true}
+	s := &Start{opts: o, mark: mark{fs: o.FS, dir: o.DataDir, boot: o.Boot}, isNew: true}
 	if o.DataDir != "" {
 		s.isNew, _ = cluster.Vacant(o.FS, o.DataDir) // the node itself reports what is wrong with the folder
 	}
@@ -87,6 +89,7 @@ func (s *Start) HasFiles() bool { return len(s.files) > 0 }
 func (s *Start) Complete(ctx context.Context, node *instance.Instance) error {
 	s.node, s.accept = node, sync.OnceValue(node.Accept)
 	founding := node.Node.Founding
+	s.mark.syncRows = founding.Sync
 	if err := s.runOwnFiles(ctx); err != nil {
 		return err
 	}
@@ -138,7 +141,7 @@ func (s *Start) runOwnFiles(ctx context.Context) error {
 		return err
 	}
 	defer batch.Close()
-	batch.Repeats = s.mark.interrupted
+	batch.Repeats, batch.Before = s.mark.interrupted, s.mark.before
 	if err := s.mark.note(s.mark.progress); err != nil {
 		return err
 	}
@@ -151,7 +154,7 @@ func (s *Start) runOwnFiles(ctx context.Context) error {
 		default:
 			err = s.runStatements(ctx, lasting, batch, file)
 		}
-		if err = cmp.Or(err, ctx.Err()); err != nil {
+		if err = cmp.Or(err, s.mark.save(), ctx.Err()); err != nil {
 			return err
 		}
 	}

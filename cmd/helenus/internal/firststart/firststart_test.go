@@ -81,3 +81,19 @@ func TestAbsentReplica(t *testing.T) {
 		}
 	})
 }
+
+// TestPowerCuts cuts the power of a node after ever more changes of its files, until the cut comes too late for its first start.
+func TestPowerCuts(t *testing.T) {
+	step := int64(harness.ByTier(23, 7, 1))
+	for changes, early := step, true; early; changes += step {
+		harness.Bubble(t, func(t *testing.T) {
+			c := newCompose(t, 1)
+			c.drawFiles(harness.Rand(1))
+			b := c.boxes[0]
+			early = b.runUntil(interruption{kills: true, cutsPower: true, changes: changes, after: time.Minute})
+			if err := errors.Join(b.start(), b.check()); err != nil {
+				t.Fatalf("after a power cut at change %d: %v", changes, err)
+			}
+		})
+	}
+}

@@ -52,6 +52,8 @@ type box struct {
 	*compose
 	host string
 	disk *vfs.Mem
+	// boots counts the power cuts.
+	boots int
 }
 
 // interruption stops or kills a node at its n-th change of a file, or after a time, whichever comes first. Work takes no time in a bubble,
@@ -60,6 +62,8 @@ type interruption struct {
 	kills   bool
 	changes int64
 	after   time.Duration
+	// cutsPower makes a kill lose a part of what was not synced.
+	cutsPower bool
 }
 
 func (c *compose) write(name string, lines ...string) {
@@ -81,8 +85,10 @@ func (c *compose) drawFiles(r *rand.Rand) {
 	if c.password != "" {
 		lines = append(lines, "CREATE ROLE team", "CREATE ROLE app", "GRANT SELECT ON KEYSPACE k TO team", "GRANT team TO app")
 	}
-	for k := range rows {
-		lines = append(lines, fmt.Sprintf("INSERT INTO t (k, v) VALUES (%d, {b: 1})", k), fmt.Sprintf("UPDATE c SET n = n + 1 WHERE k = %d", k))
+	for _, statement := range []string{"INSERT INTO t (k, v) VALUES (%d, {b: 1})", "UPDATE c SET n = n + 1 WHERE k = %d"} {
+		for k := range rows {
+			lines = append(lines, fmt.Sprintf(statement, k))
+		}
 	}
 	c.write("2.cql", lines...)
 }
@@ -90,7 +96,7 @@ func (c *compose) drawFiles(r *rand.Rand) {
 func newCompose(t *testing.T, nodes int) *compose {
 	c := &compose{t: t}
 	for i := range nodes {
-		c.boxes = append(c.boxes, &box{c, localring.Host(i + 1), vfs.NewMem()})
+		c.boxes = append(c.boxes, &box{c, localring.Host(i + 1), vfs.NewMem(), 0})
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -115,7 +121,7 @@ func (b *box) launch(ctx context.Context, p *localring.Process, fs vfs.FS) error
 	}
 	log := slog.New(slog.NewTextHandler(&b.log, nil)).With(slog.String("at", b.host))
 	budget, unshared := instance.Share(cfg, 8)
-	start, err := Prepare(Options{Dir: b.initDir, FS: fs, DataDir: "data", Stdout: io.Discard, Stderr: &b.log, Log: log})
+	start, err := Prepare(Options{Dir: b.initDir, FS: fs, DataDir: "data", Boot: fmt.Sprint(b.boots), Stdout: io.Discard, Stderr: &b.log, Log: log})
 	if err := errors.Join(err, unshared, cfg.ResolveLogins()); err != nil {
 		return err
 	}
@@ -153,6 +159,9 @@ func (b *box) runUntil(x interruption) (early bool) {
 		if x.kills {
 			p.Silence()
 			b.disk = disk.KillClone()
+		}
+		if x.cutsPower {
+			b.disk, b.boots = b.disk.CrashClone(harness.Rand(uint64(x.changes))), b.boots+1
 		}
 		cancel()
 	})
@@ -238,7 +247,7 @@ func TestFirstStarts(t *testing.T) {
 				running.Go(func() {
 					for range r.IntN(4) {
 						time.Sleep(pause())
-						if b.runUntil(interruption{r.IntN(3) > 0, 1 + r.Int64N(40<<r.IntN(4)), time.Second + pause()}) {
+						if b.runUntil(interruption{r.IntN(3) > 0, 1 + r.Int64N(40<<r.IntN(4)), time.Second + pause(), false}) {
 							early.Add(1)
 						}
 					}
