@@ -22,10 +22,11 @@ import (
 
 // box imitates a container, in which a node and one client run.
 type box struct {
-	t                            *testing.T
-	dir, host                    string
-	native, admin, internodePort string
-	node                         *exec.Cmd
+	t             *testing.T
+	dir, host     string
+	native, admin string
+	ringFlags     []string
+	node          *exec.Cmd
 	// nodeID and clientID are process ids, or 0.
 	nodeID, clientID atomic.Int64
 
@@ -45,11 +46,14 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// newPair starts a cluster of two nodes, each in a box of the given size.
-func newPair(t *testing.T, mib int) (pair [2]*box) {
+// newBoxes starts a cluster whose nodes each have a box of the given size.
+func newBoxes(t *testing.T, nodes, mib int) (boxes []*box) {
 	internodePort := spareport.Number(t)
-	for i := range pair {
-		b := &box{t: t, dir: t.TempDir(), host: fmt.Sprint("127.0.0.", i+1), native: spareport.Number(t), admin: spareport.Number(t), internodePort: internodePort}
+	for i := range nodes {
+		b := &box{t: t, dir: t.TempDir(), host: fmt.Sprint("127.0.0.", i+1), native: spareport.Number(t), admin: spareport.Number(t)}
+		if nodes > 1 {
+			b.ringFlags = []string{"--internode-address", b.host, "--internode-port", internodePort, "--seeds", "127.0.0.1:" + internodePort}
+		}
 		must(t, os.MkdirAll(b.path("cgroup/memory"), 0o755))
 		for _, name := range []string{"cgroup/memory.max", "cgroup/memory/memory.limit_in_bytes"} {
 			must(t, os.WriteFile(b.path(name), fmt.Append(nil, int64(mib)<<20), 0o644))
@@ -62,15 +66,15 @@ func newPair(t *testing.T, mib int) (pair [2]*box) {
 		})
 		go b.watch()
 		b.start()
-		pair[i] = b
+		boxes = append(boxes, b)
 	}
-	awaitUp(pair)
-	return pair
+	awaitUp(boxes)
+	return boxes
 }
 
-func awaitUp(pair [2]*box) {
-	for _, b := range pair {
-		harness.Await(b.t, "both nodes are up", func() bool { return strings.Count(b.nodetool("status"), "\nUN ") == 2 })
+func awaitUp(boxes []*box) {
+	for _, b := range boxes {
+		harness.Await(b.t, "all nodes are up", func() bool { return strings.Count(b.nodetool("status"), "\nUN ") == len(boxes) })
 	}
 }
 
@@ -93,8 +97,7 @@ func (b *box) start() {
 	log, err := os.OpenFile(b.path("log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	must(b.t, err)
 	defer log.Close()
-	cmd := b.command("start", "--ready-file", "ready", "--listen-address", b.host, "--port", b.native, "--admin-port", b.admin,
-		"--internode-address", b.host, "--internode-port", b.internodePort, "--seeds", "127.0.0.1:"+b.internodePort)
+	cmd := b.command(append([]string{"start", "--ready-file", "ready", "--listen-address", b.host, "--port", b.native, "--admin-port", b.admin}, b.ringFlags...)...)
 	cmd.Stdout, cmd.Stderr = log, log
 	must(b.t, cmd.Start())
 	b.node = cmd

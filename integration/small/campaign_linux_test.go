@@ -16,7 +16,7 @@ import (
 // largestValue is just below the default of max_mutation_size.
 const smallestValue, largestValue = 100, 16<<20 - 1024
 
-// TestSmallContainers draws a container and a size of values for each seed. SMALL_MIB and SMALL_VALUE replace what is drawn.
+// TestSmallContainers draws a container and a size of values for each seed. SMALL_MIB, SMALL_VALUE and SMALL_NODES replace what is drawn.
 func TestSmallContainers(t *testing.T) {
 	harness.Tier3(t)
 	for seed := range harness.Seeds(t, 20) {
@@ -26,6 +26,7 @@ func TestSmallContainers(t *testing.T) {
 		size = harness.Count(t, "SMALL_VALUE", size)
 		c := campaign{mib: mib, writers: 1 + r.IntN(4), rows: rows{"k.t", size, []int{1, 4, math.MaxInt32}[r.IntN(3)]}}
 		c.strategy = []string{"SizeTiered", "Leveled", "Unified", "TimeWindow"}[r.IntN(4)]
+		c.nodes = harness.Count(t, "SMALL_NODES", []int{1, 2, 2}[r.IntN(3)]) // a single node accepts larger values
 		t.Run(fmt.Sprint("seed ", seed), c.run)
 	}
 }
@@ -33,8 +34,8 @@ func TestSmallContainers(t *testing.T) {
 // campaign is the work of one seed: it writes about as many bytes as the container has memory.
 type campaign struct {
 	rows
-	mib, count, writers int
-	strategy            string
+	mib, nodes, count, writers int
+	strategy                   string
 }
 
 // writeAll writes the rows with numbers in [from, to).
@@ -54,8 +55,8 @@ func (c campaign) writeAll(b *box, level cql.Consistency, from, to int) {
 }
 
 func (c campaign) run(t *testing.T) {
-	pair := newPair(t, c.mib)
-	a, b := pair[0], pair[1]
+	boxes := newBoxes(t, c.nodes, c.mib)
+	a, b := boxes[0], boxes[c.nodes-1]
 	var peaks []string
 	defer func() { t.Log("MiB of node+client: " + strings.Join(peaks, ", ")) }()
 	measure := func(step string) {
@@ -73,7 +74,7 @@ func (c campaign) run(t *testing.T) {
 		}
 		measure("read")
 	}
-	a.cqlsh("CREATE KEYSPACE k" + replication(2) + "CREATE TABLE k.t " + columns + " WITH compaction = {'class': '" + c.strategy + "CompactionStrategy'}")
+	a.cqlsh("CREATE KEYSPACE k" + replication(c.nodes) + "CREATE TABLE k.t " + columns + " WITH compaction = {'class': '" + c.strategy + "CompactionStrategy'}")
 	for conn := a.dial(); ram.IsShortage(c.write(conn, cql.All, 0)); { // a small node accepts only smaller values
 		c.size -= c.size / 50
 	}
@@ -81,18 +82,23 @@ func (c campaign) run(t *testing.T) {
 	t.Logf("%+v", c)
 	a.nodetool("disableautocompaction k") // the first node gets a backlog
 	c.writeAll(a, cql.All, 0, c.count*3/4)
-	b.kill()
+	if b != a {
+		b.kill()
+	}
 	c.writeAll(a, cql.One, c.count*3/4, c.count)
 	measure("write")
 	read(a, cql.One)
-	b.start()
-	awaitUp(pair)
-	a.nodetool("repair --full k")
-	measure("repair")
+	if b != a {
+		b.start()
+		awaitUp(boxes)
+		a.nodetool("repair --full k")
+		measure("repair")
+		a.kill()
+		read(b, cql.One)
+	}
 	a.kill()
-	read(b, cql.One)
 	a.start()
-	awaitUp(pair)
+	awaitUp(boxes)
 	for _, command := range []string{"flush k", "compact k", "scrub k"} {
 		a.nodetool(command)
 	}

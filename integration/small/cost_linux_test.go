@@ -37,7 +37,7 @@ func TestCostOfLargeValues(t *testing.T) {
 
 // costs returns the cost of a megabyte for each kind of work.
 func costs(t *testing.T, size int) map[string]cost {
-	pair, found := newPair(t, 2048), map[string]cost{}
+	pair, found := newBoxes(t, 2, 2048), map[string]cost{}
 	a, b := pair[0], pair[1]
 	measure := func(name string, work func()) {
 		before := spent(pair)
@@ -97,7 +97,7 @@ func costs(t *testing.T, size int) map[string]cost {
 }
 
 // spent returns what both nodes have spent since their starts.
-func spent(pair [2]*box) (sum cost) {
+func spent(pair []*box) (sum cost) {
 	const userField, systemField, tickMs = 13, 14, 10
 	for _, b := range pair {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", b.nodeID.Load()))
