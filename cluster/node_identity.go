@@ -82,6 +82,15 @@ func Registered(fsys vfs.FS, dir string) (netip.AddrPort, bool) {
 	return log.State.Node(log.Host).Internode, true
 }
 
+// SavedName returns the name of the cluster to which a data folder belongs. It returns "" if the folder is new or cannot be read.
+func SavedName(fsys vfs.FS, dir string) string {
+	// Errors are ignored here, because Open reports them.
+	if log, _ := metadata.ReadLog(fsys, path.Join(dir, metadataName), schema.NewSnapshot(system.Keyspaces()...)); log != nil {
+		return log.State.Cluster.Name
+	}
+	return ""
+}
+
 // findSelf returns this node's record with its current addresses. It fails if the options contradict the stored data.
 func (n *Node) findSelf(s *metadata.State) (*ring.Node, error) {
 	known := s.Node(n.meta.HostID())

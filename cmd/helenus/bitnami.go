@@ -86,7 +86,7 @@ func (v *variables) inImage() {
 	for _, s := range bitnamiSettings {
 		v.set(s[0], s[1], v.get(s[0]))
 	}
-	if dir := v.get("DATA_DIR"); dir != "" {
+	if dir := v.get("DATA_DIR"); dir != "" && !v.keepsFolders(dir) {
 		v.set("DATA_DIR", "data_file_directories", filepath.Join(dir, "data"))
 	}
 	if v.get("ENABLE_REMOTE_CONNECTIONS") != "" && !v.yes("ENABLE_REMOTE_CONNECTIONS") {
@@ -113,6 +113,15 @@ func (v *variables) inImage() {
 	for _, name := range bitnamiOptions {
 		v.read[name] = true
 	}
+}
+
+// keepsFolders reports whether the data folders of cassandra.yaml hold, although CASSANDRA_DATA_DIR is dir.
+func (v *variables) keepsFolders(dir string) bool {
+	if !viaEntryPoint() && hasEntries(v.cfg.DataDir) { // a user's own entry point may mean something else by that variable
+		return true
+	}
+	// A mounted file decides, unless the node already has its data in dir.
+	return v.mountedFile && v.cfg.IsSet("data_file_directories") && !hasEntries(dir, "data")
 }
 
 // bitnamiOptions names the environment variables that hold JVM options. Bitnami's image writes these options into cassandra-env.sh.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -29,9 +32,10 @@ func cassandraCommand() *cobra.Command {
 	cmd.Long = "Start a node as Cassandra's program does. It reads cassandra.yaml from $CASSANDRA_CONF. Without that variable it looks in\n" +
 		cassandraConf + " and then in " + cassandraConf + "/conf, and it starts with the defaults if it finds no file. Unless the file or\n" +
 		"--data-dir says otherwise, the data are in " + cassandraHome + "/data if " + cassandraHome + " exists, and else in ./helenus-data.\n" +
-		"Unlike Cassandra it stays in the foreground, unless --background is given. All flags and variables of 'helenus start' count too."
+		"Unlike Cassandra it stays in the foreground, unless --background is given or the image's tag ends in -cassandra or -bitnami.\n" +
+		"All flags and variables of 'helenus start' count too."
 	fs := cmd.Flags()
-	foreground := fs.BoolP("foreground", "f", false, "stay in the foreground, as it does without the flag too")
+	foreground := fs.BoolP("foreground", "f", false, "stay in the foreground")
 	show := fs.BoolP("show-version", "v", false, "print the version of Cassandra that this node is compatible with")
 	root := fs.BoolP("allow-root", "R", false, "run as root, as it does without the flag too")
 	pidFile := fs.StringP("pid", "p", "", "file to write the process id to")
@@ -39,7 +43,7 @@ func cassandraCommand() *cobra.Command {
 	heap := fs.StringP("heap-dump", "H", "", "has no effect: there is no Java heap")
 	crash := fs.StringP("error-file", "E", "", "has no effect: there is no JVM")
 	background := fs.Bool("background", false, "return when the node serves clients, and leave it running; needs -Dcassandra.logdir")
-	fs.BoolVar(&f.image, entryFlag, false, "")
+	inImage := fs.Bool(entryFlag, false, "")
 	fs.Lookup(entryFlag).Hidden = true
 	start := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -47,7 +51,13 @@ func cassandraCommand() *cobra.Command {
 			_, err := fmt.Fprintln(cmd.OutOrStdout(), cql.ReleaseVersion)
 			return err
 		}
-		if !*foreground {
+		if *inImage {
+			f.image = cmp.Or(image.Current(), image.Small)
+		}
+		// A container ends with its first process, so that process stays in the foreground.
+		if !*foreground && f.image.HasModel() && os.Getpid() != 1 {
+			*background = true
+		} else if !*foreground {
 			f.warnings = append(f.warnings, "cassandra stays in the foreground, also without -f: give --background, or let systemd or a container run it")
 		}
 		if *heap != "" || *crash != "" {
@@ -58,14 +68,11 @@ func cassandraCommand() *cobra.Command {
 		if *pidFile != "" {
 			f.pidFile = *pidFile
 		}
-		defined := extraProperties()
-		if f.image {
-			defined = append(defined, bitnamiProperties()...)
+		defined, err := inheritedProperties(cmd.Context(), f.image)
+		if err != nil {
+			return instance.ConfigError{Err: err}
 		}
 		defined = append(defined, *properties...)
-		if f.image && isManaged() {
-			defined = append(fileProperties(os.Getenv(containerPrefix+"CONF")), defined...)
-		}
 		if err := f.define(cmd.Flags(), defined); err != nil {
 			return usageError{err, cmd}
 		}
@@ -75,7 +82,7 @@ func cassandraCommand() *cobra.Command {
 		if err := f.likeCassandra(cmd.Flags()); err != nil {
 			return err
 		}
-		if f.configFile != "" {
+		if f.configFile != "" && !f.image.HasModel() {
 			f.warnings = append(f.warnings, unreadProperties(filepath.Dir(f.configFile), defined)...)
 		}
 		return start(cmd, args)

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 )
 
 // containerSettings are the variables that map to cassandra.yaml settings, in the order in which they are applied.
@@ -16,18 +18,44 @@ var containerSettings = []string{
 	"cluster_name", "num_tokens", "endpoint_snitch", "listen_address", "broadcast_address", "broadcast_rpc_address", "rpc_address",
 }
 
-// fromContainer applies the environment variables of Cassandra's container images to cfg. The parameter "image" is true if this program
-// runs as the image's entry point.
-func fromContainer(cfg *config.Config, image bool) *variables {
-	v := &variables{cfg: cfg, read: map[string]bool{}}
+// fromContainer applies the environment variables of Cassandra's container images to cfg, as far as the given kind of image obeys them.
+func fromContainer(cfg *config.Config, kind image.Kind) *variables {
+	v := &variables{cfg: cfg, kind: kind, read: map[string]bool{}}
+	if kind == image.Bitnami {
+		v.mountedFile = hasMountedFile("/")
+		v.bitnamiDefaults()
+	}
 	v.official()
+	if kind == image.Official {
+		return v
+	}
 	v.encryption()
-	if image {
+	if kind != "" {
 		v.inImage()
 	}
-	v.logins()
+	if kind == image.Bitnami {
+		v.bitnamiLogins()
+	} else {
+		v.logins()
+	}
 	v.noteEmptyProtections()
 	return v
+}
+
+// locate determines the node's data center and rack. The parameters dc and rack are the values of the flags, as in the method place.
+func (v *variables) locate(dir, dc, rack string) {
+	dcNames, rackNames := []string{"CFG_RACKDC_DC", "DC", "DATACENTER"}, []string{"CFG_RACKDC_RACK", "RACK"}
+	if v.kind == image.Official {
+		dcNames, rackNames = []string{"DC"}, []string{"RACK"}
+	}
+	v.place(&v.cfg.DC, dir, "dc", dc, dcNames...)
+	v.place(&v.cfg.Rack, dir, "rack", rack, rackNames...)
+}
+
+// keepsSeeds reports whether the seeds of cassandra.yaml hold, although a variable gives the node's address. Cassandra's images overwrite
+// them only in their own entry points, and Bitnami's never in a mounted file.
+func (v *variables) keepsSeeds() bool {
+	return v.kind.HasModel() && (v.mountedFile || !viaEntryPoint()) && !slices.Equal(v.cfg.Seeds, []string{"127.0.0.1:7000"})
 }
 
 // This method applies the environment variables of Cassandra's official image. The value "auto" means the machine's address, and defaults
@@ -52,7 +80,7 @@ func (v *variables) official() {
 		}
 	}
 	known := cmp.Or(given["broadcast_address"], given["listen_address"])
-	if given["seeds"] == "" {
+	if given["seeds"] == "" && !v.keepsSeeds() {
 		given["seeds"] = known
 		// Override the broadcast address in the configuration file, because the file may have been copied from another container. If the
 		// node kept that container's address, it would not recognize that the seed is itself.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 )
 
 // settled returns what `helenus start` makes of arguments and variables, and its log.
@@ -30,7 +31,7 @@ func settled(t *testing.T, args []string, variables ...string) (*config.Config, 
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &startFlags{configFile: cmd.Flag("config").Value.String(), image: os.Getenv("TEST_IN_IMAGE") != ""}
+	f := &startFlags{configFile: cmd.Flag("config").Value.String(), image: image.Kind(os.Getenv("TEST_IN_IMAGE"))}
 	cfg, err := configure(f, cmd.Flags(), given, slog.New(instance.NewLogHandler(&log)))
 	if err != nil {
 		t.Fatal(err)
@@ -89,10 +90,28 @@ func TestContainerVariables(t *testing.T) {
 			e := c.ClientEncryption
 			return e.Enabled && filepath.ToSlash(e.Keystore) == "/bitnami/cassandra/secrets/keystore" && e.KeystorePassword == "a: b"
 		}, ""},
-		{"Bitnami's in the image", []string{"TEST_IN_IMAGE=1", "CASSANDRA_CQL_PORT_NUMBER=9043", "CASSANDRA_DATA_DIR=d", "CASSANDRA_CFG_YAML_AUTO_SNAPSHOT=false"},
+		{"Bitnami's in the image", []string{"TEST_IN_IMAGE=small", "CASSANDRA_CQL_PORT_NUMBER=9043", "CASSANDRA_DATA_DIR=d", "CASSANDRA_CFG_YAML_AUTO_SNAPSHOT=false"},
 			func(c *config.Config) bool {
 				return c.NativePort == 9043 && c.DataDir == filepath.Join("d", "data") && !c.AutoSnapshot
 			}, ""},
+		{"Bitnami's in place of the official image", []string{"TEST_IN_IMAGE=cassandra", "CASSANDRA_PASSWORD=a", "CASSANDRA_CLIENT_ENCRYPTION=true"},
+			func(c *config.Config) bool {
+				return c.Authenticator == "AllowAllAuthenticator" && !c.ClientEncryption.Enabled
+			},
+			"CASSANDRA_PASSWORD has no effect, as in Cassandra's image"},
+		{"Bitnami's defaults", []string{"TEST_IN_IMAGE=bitnami"}, func(c *config.Config) bool {
+			return c.Authenticator == "PasswordAuthenticator" && c.Authorizer == "CassandraAuthorizer" && c.ClusterName == "My Cluster" && c.NumTokens == 256
+		}, ""},
+		{"Bitnami's empty password", []string{"TEST_IN_IMAGE=bitnami", "ALLOW_EMPTY_PASSWORD=yes"},
+			func(c *config.Config) bool {
+				return c.Authenticator == "AllowAllAuthenticator" && c.Authorizer == "AllowAllAuthorizer"
+			}, ""},
+		{"Bitnami's password that is not empty", []string{"TEST_IN_IMAGE=bitnami", "ALLOW_EMPTY_PASSWORD=yes", "CASSANDRA_PASSWORD=a"},
+			func(c *config.Config) bool {
+				return c.Authenticator == "PasswordAuthenticator" && c.Superuser.Password == "a"
+			}, ""},
+		{"Bitnami's keys for logins", []string{"TEST_IN_IMAGE=bitnami", "CASSANDRA_CFG_YAML_AUTHORIZER=AllowAllAuthorizer"},
+			func(c *config.Config) bool { return c.Authorizer == "AllowAllAuthorizer" }, ""},
 		{"Bitnami's elsewhere", []string{"CASSANDRA_DATA_DIR=d"}, func(c *config.Config) bool { return c.DataDir == "helenus-data" },
 			"CASSANDRA_DATA_DIR has no effect"},
 		{"a setting", []string{"CASSANDRA_AUTO_SNAPSHOT=false"}, func(c *config.Config) bool { return c.AutoSnapshot }, "set HELENUS_AUTO_SNAPSHOT"},

@@ -1,11 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 )
 
 // TestImageEnvironment checks the image's defaults, and those that the volumes of other images bring.
@@ -17,10 +20,15 @@ func TestImageEnvironment(t *testing.T) {
 			"CASSANDRA_DATA_DIR=/bitnami/cassandra/data CASSANDRA_AUTHENTICATOR=PasswordAuthenticator CASSANDRA_LISTEN_ADDRESS=auto"},
 		{"Bitnami with a file", "bitnami/cassandra/conf/cassandra.yaml", "", "CASSANDRA_CONF=/bitnami/cassandra/conf CASSANDRA_AUTHENTICATOR="},
 		{"the tutorial", "cassandra_data/x", "CASSANDRA_DC=a", "CASSANDRA_DATA_DIR=/cassandra_data CASSANDRA_ENDPOINT_SNITCH=GossipingPropertyFileSnitch"},
+		{"a user's entry point", "bitnami/x", entryVariable + "=", "CASSANDRA_DATA_DIR= HELENUS_INSECURE=true CASSANDRA_LISTEN_ADDRESS= HELENUS_INIT_DIR="},
+		{"the tag -cassandra", "bitnami/x", "TEST_IN_IMAGE=cassandra", "CASSANDRA_RPC_ADDRESS=0.0.0.0 CASSANDRA_DATA_DIR= HELENUS_INIT_DIR="},
+		{"the tag -bitnami", "", "TEST_IN_IMAGE=bitnami", "CASSANDRA_DATA_DIR=/bitnami/cassandra/data CASSANDRA_LISTEN_ADDRESS=auto"},
+		{"the tag -bitnami with a file", "bitnami/cassandra/conf/cassandra.yaml", "TEST_IN_IMAGE=bitnami", "CASSANDRA_LISTEN_ADDRESS="},
 		{"data from before", "cassandra_data/x var/lib/cassandra/data/metadata.log", "CASSANDRA_DC=a", "CASSANDRA_DATA_DIR= CASSANDRA_ENDPOINT_SNITCH="},
 	} {
 		t.Run(v.name, func(t *testing.T) {
 			root := t.TempDir()
+			t.Setenv(entryVariable, "yes")
 			for file := range strings.FieldsSeq(v.files) {
 				if err := os.MkdirAll(filepath.Join(root, file), 0o755); err != nil {
 					t.Fatal(err)
@@ -30,7 +38,7 @@ func TestImageEnvironment(t *testing.T) {
 				name, value, _ := strings.Cut(kv, "=")
 				t.Setenv(name, value)
 			}
-			set := imageEnvironment(root, slog.New(slog.DiscardHandler))
+			set := imageEnvironment(cmp.Or(image.Kind(os.Getenv("TEST_IN_IMAGE")), image.Small), root, slog.New(slog.DiscardHandler))
 			for kv := range strings.FieldsSeq(v.want) {
 				name, want, _ := strings.Cut(kv, "=")
 				got, changed := set[name]

@@ -38,10 +38,11 @@ var allowedImports = map[string]string{
 		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks internal/testutil/faults storage/format " +
 		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
 		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka cluster/instance/outside " +
-		"cmd/helenus/internal/objectstore cmd/helenus/internal/firststart",
+		"cmd/helenus/internal/objectstore cmd/helenus/internal/image cmd/helenus/internal/firststart",
 	"cmd/helenus/internal/firststart": "cluster cluster/instance cluster/instance/secret cluster/metadata cmd/helenus/internal/cqlsh cql " +
 		"internal/textfile storage/vfs",
 	"cmd/helenus/internal/objectstore": "storage/vfs cmd/helenus/internal/awskeys",
+	"cmd/helenus/internal/image":       "",
 	"cmd/helenus/internal/orphans":     "",
 	"cmd/helenus/internal/awskeys":     "",
 

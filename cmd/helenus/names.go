@@ -6,7 +6,9 @@ import "strings"
 // and the entry point of its container image.
 func calledAs(name string, args []string) int {
 	switch name = strings.TrimSuffix(name, ".exe"); name {
-	case "nodetool", "cassandra", "cqlsh":
+	case "cassandra":
+		return cassandra(args)
+	case "nodetool", "cqlsh":
 		return run(append([]string{name}, args...))
 	case "docker-entrypoint.sh", "entrypoint.sh", "run.sh": // the last two are Bitnami's
 		return entrypoint(args)

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 )
 
 // property is a setting given as a Java system property, -Dname=value.
@@ -53,7 +57,7 @@ func extraProperties() []string {
 }
 
 // jvmFiles lists the files in which Cassandra 5.0 keeps options for the JVM. A later file overrides an earlier one.
-var jvmFiles = []string{"jvm-server.options", "jvm11-server.options", "jvm17-server.options", "cassandra-env.sh"}
+var jvmFiles = slices.Concat(image.OptionFiles, []string{image.EnvScript})
 
 // shellSyntax matches a shell comment, or the left side of a shell assignment.
 var shellSyntax = regexp.MustCompile(`(^|\s)(#.*|\w+\+?=)`)
@@ -72,6 +76,25 @@ func fileProperties(dir string) (out []string) {
 		out = append(out, propertiesOfFile(dir, file)...)
 	}
 	return out
+}
+
+// inheritedProperties returns the system properties that do not come from the command line. A later one overrides an earlier one.
+func inheritedProperties(ctx context.Context, kind image.Kind) ([]string, error) {
+	list, dir := extraProperties(), cmp.Or(os.Getenv(containerPrefix+"CONF"), cassandraConf)
+	switch {
+	case kind != "" && isManaged():
+		list = append(fileProperties(dir), list...)
+	case kind.HasModel():
+		options, err := image.JVMOptions(ctx, dir)
+		if err != nil {
+			return nil, err
+		}
+		list = propertiesIn(options)
+	}
+	if kind.ObeysBitnami() {
+		list = append(list, bitnamiProperties()...)
+	}
+	return list, nil
 }
 
 // define applies system properties.

@@ -90,7 +90,11 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 		return r.Finish()
 	}
 	banner(cfg, f, r.Address(), r.AdminAddress(), r.ConsoleURL(), time.Since(began))
-	if f.image {
+	if f.image.ObeysBitnami() && cfg.Authenticator == "AllowAllAuthenticator" && !r.Address().Addr().IsLoopback() {
+		log.Warn("This node serves without logins: whoever reaches its port can read and change all data. " +
+			"Set CASSANDRA_AUTHENTICATOR=PasswordAuthenticator and CASSANDRA_PASSWORD to require a login")
+	}
+	if f.image != "" {
 		if probes, err := answerProbes(r.Node.Reporter.Ready); err != nil {
 			log.Warn("The image's health check cannot ask this node", slog.String("error", err.Error()))
 		} else {
@@ -150,7 +154,9 @@ func banner(cfg *config.Config, f *startFlags, native netip.AddrPort, operator, 
 		host, port, _ := net.SplitHostPort(operator)
 		fmt.Printf("  Admin %s      helenus nodetool -h %s -p %s info\n", operator, host, port)
 	}
-	if console != "" {
+	if at, _ := netip.ParseAddrPort(operator); console != "" && f.image != "" && at.Addr().IsLoopback() {
+		fmt.Printf("  Web   %s      the console, only inside this container: docs/containers.md shows how to publish it\n", console)
+	} else if console != "" {
 		fmt.Printf("  Web   %s      the console, in a browser\n", console)
 	}
 	fmt.Printf("Stop with Ctrl-C. Next: helenus bench write | helenus --help\n")

@@ -22,14 +22,20 @@ const settingsIntro = "# Configuration\n\n" +
 	"default. As in Cassandra 5.0, the table cannot be written.\n\n"
 
 func settingsCommand() *cobra.Command {
-	return &cobra.Command{
+	var asFile bool
+	cmd := &cobra.Command{
 		Use:   "settings",
 		Short: "List the settings of cassandra.yaml that have an effect, with their defaults",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if asFile {
+				return config.WriteStock(cmd.OutOrStdout())
+			}
 			return writeSettings(cmd.OutOrStdout())
 		},
 	}
+	cmd.Flags().BoolVar(&asFile, "yaml", false, "print a cassandra.yaml with the keys of Cassandra 5.0's file instead")
+	return cmd
 }
 
 func writeSettings(w io.Writer) error {

@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/protections"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/management"
 	"github.com/helenusdb/helenus/storage"
 )
@@ -36,8 +37,8 @@ type startFlags struct {
 	properties   []property // the -D settings
 	// warnings holds the warnings about the command line.
 	warnings []string
-	// image is true if the program runs as the container image's entry point.
-	image      bool
+	// image is the kind of container image whose node the program runs, or "".
+	image      image.Kind
 	startupCQL string             // statements to run before the init files
 	manager    *management.Server // nil unless cass-operator runs the node
 }
@@ -127,7 +128,7 @@ func nodeCommand(f *startFlags) *cobra.Command {
 			return configure(f, fs, given, slog.New(slog.DiscardHandler))
 		}
 		switch {
-		case f.image && isManaged():
+		case f.image != "" && isManaged():
 			return serveManaged(ctx, cfg, f, log)
 		case f.rejoin:
 			return serveOrRejoin(ctx, cfg, f, log)
@@ -268,9 +269,11 @@ func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slo
 		}
 		return value
 	}
-	container.place(&cfg.DC, dir, "dc", given("dc", f.dc), "CFG_RACKDC_DC", "DC", "DATACENTER")
-	container.place(&cfg.Rack, dir, "rack", given("rack", f.rack), "CFG_RACKDC_RACK", "RACK")
-	if f.image {
+	container.locate(dir, given("dc", f.dc), given("rack", f.rack))
+	if f.image == image.Bitnami && container.keepIdentity() {
+		f.KeepTokens = true
+	}
+	if f.image.ObeysBitnami() {
 		f.startupCQL = container.get("STARTUP_CQL")
 	}
 	container.finish()

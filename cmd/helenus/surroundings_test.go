@@ -107,7 +107,7 @@ func TestStemmingWithoutLocale(t *testing.T) {
 // TestBitnamiFileVariables checks the variables that Bitnami's image writes into files beside cassandra.yaml.
 func TestBitnamiFileVariables(t *testing.T) {
 	harness.Tier2(t)
-	cfg, log := settled(t, nil, "TEST_IN_IMAGE=1", "CASSANDRA_CFG_COMMITLOG_ARCHIVE_COMMAND=/bin/cp %path /archive/%name",
+	cfg, log := settled(t, nil, "TEST_IN_IMAGE=small", "CASSANDRA_CFG_COMMITLOG_ARCHIVE_COMMAND=/bin/cp %path /archive/%name",
 		"CASSANDRA_CFG_COMMITLOG_PRECISION=SECONDS", "CASSANDRA_CFG_COMMITLOG_RESTORE_POINT_IN_TIME=1970:01:01 00:01:00",
 		"CASSANDRA_CFG_YAML_BATCHLOG_ENDPOINT_STRATEGY=RANDOM_REMOTE", "CASSANDRA_CFG_ENV_JVM_OPTS=$JVM_OPTS -Dcassandra.write_survey=true")
 	if len(cfg.Archiving.Archive) != 3 || cfg.Archiving.Until != 60 || cfg.Internode.BatchlogStrategy != "random_remote" || strings.Contains(log, "CFG_") {

@@ -21,6 +21,9 @@ func becomeUser(name string, folders []string, log *slog.Logger) error {
 		return nil
 	}
 	u, err := user.Lookup(name)
+	if name == bitnamiUser { // Bitnami's user has only a number, and belongs to root's group
+		u, err = &user.User{Uid: name, Gid: "0"}, nil
+	}
 	if err != nil {
 		return err
 	}

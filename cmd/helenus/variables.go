@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 )
 
 // containerPrefix begins the environment variables of the container images of Cassandra.
@@ -24,6 +25,9 @@ type variables struct {
 	read     map[string]bool
 	warnings []string
 	err      error
+	kind     image.Kind
+	// mountedFile is true if the image with the tag -bitnami has found a cassandra.yaml in its volume.
+	mountedFile bool
 }
 
 // This method returns the value of the environment variable CASSANDRA_<name>. If CASSANDRA_<name>_FILE is set, it returns the content of
@@ -89,7 +93,8 @@ var notSettings = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(CONF|HOME|INCLUDE|VERSION|LOG_DIR|(.*_)?(SERVICE_(HOST|PORT.*)|PORT_\d+_(TCP|UDP).*))$`)
 })
 
-// finish warns of each CASSANDRA_ variable that has had no effect. It records an error if such a variable seems to ask for security.
+// finish warns of each CASSANDRA_ variable that has had no effect. It records an error if such a variable seems to ask for security,
+// except in place of the official image, whose users know that such variables do nothing.
 func (v *variables) finish() {
 	for _, name := range v.unread() {
 		value := os.Getenv(containerPrefix + name)
@@ -97,12 +102,19 @@ func (v *variables) finish() {
 			continue
 		}
 		setting, text := strings.ToLower(name), containerPrefix+name+" has no effect"
-		if err := config.CheckUnknown(setting, value); err != nil && !config.Honoured(setting) {
+		if v.kind == image.Official {
+			text += ", as in Cassandra's image"
+		} else if err := config.CheckUnknown(setting, value); err != nil && !config.Honoured(setting) {
 			v.fail(name, err)
 		}
 		if config.Honoured(setting) {
 			text += ": set " + envPrefix + name
 		}
 		v.warn(text)
+	}
+	for _, name := range []string{"MAX_HEAP_SIZE", "HEAP_NEWSIZE", "LOCAL_JMX", "JAVA_TOOL_OPTIONS"} {
+		if v.kind.HasModel() && os.Getenv(name) != "" {
+			v.warn(name + " has no effect: there is no JVM")
+		}
 	}
 }

@@ -94,7 +94,7 @@ func asksForNothing(name string, v *yaml.Node) bool {
 // This method handles a setting in cassandra.yaml that has no effect, and returns a warning about it. If the value is harmless, the result
 // is "" instead. The setting's name is then only recorded, so that the method Notices lists it.
 func (c *Config) ignore(name string, v *yaml.Node) string {
-	if !asksForNothing(name, v) || groupOf(name).mark == markSafety && v.Kind == yaml.ScalarNode {
+	if !asksForNothing(name, v) && !isStock(name, v) || groupOf(name).mark == markSafety && v.Kind == yaml.ScalarNode {
 		return Ignored(name)
 	}
 	c.unused = append(c.unused, name)

@@ -46,6 +46,9 @@ func (c *Config) note(s *setting, from, value string, old bool) {
 	c.Given[s.name], c.from[s.name] = value, from
 }
 
+// IsSet reports whether the file, a variable or a flag has set the setting with the given current name.
+func (c *Config) IsSet(name string) bool { return c.from[name] != "" }
+
 // says completes the declaration of a setting with its description for the manual.
 func (s setting) says(help string) setting {
 	s.help = help
