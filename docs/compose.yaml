@@ -1,9 +1,12 @@
-# Three nodes without logins. `docker compose up --wait` returns when all of them serve clients.
+# Three nodes. `docker compose up --wait` returns when all of them serve clients.
+# Clients need no login, unless your shell or the file .env sets CASSANDRA_PASSWORD for the role cassandra.
 x-node: &node
   image: helenus:0.3.0
   environment:
     CASSANDRA_CLUSTER_NAME: Compose
     CASSANDRA_SEEDS: node1,node2
+    CASSANDRA_PASSWORD:
+    HELENUS_SYSTEM_AUTH_REPLICAS: "3" # logins work while a node is down
 
 services:
   node1:

@@ -5,33 +5,39 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"golang.org/x/crypto/x509roots/fallback/bundle"
-
 	"github.com/helenusdb/helenus/packaging/internal/archive"
+	"github.com/helenusdb/helenus/packaging/internal/rootfs"
 )
 
-// cassandraID is the user and group of the official image, to whom existing volumes belong.
-const cassandraID = 999
-
-// image writes a container image as an archive that `docker load`, podman, skopeo and containerd can read. It has the
-// OCI layout plus the manifest of older Docker versions. Its root holds the program, certificates, a shell and
-// common tools. Source: opencontainers/image-spec, image-layout.md, config.md and layer.md;
-// docker-library/cassandra, Dockerfile.
+// image writes the small container image as an archive that `docker load`, podman, skopeo and containerd can read. It has the OCI layout
+// plus the manifest of older Docker versions. The files and the configuration are those that the Dockerfile gives the image, but a release
+// needs no container engine, and no emulator for other processors. Source: opencontainers/image-spec, image-layout.md, config.md and
+// layer.md.
 func (r *release) image(arch, binary string) error {
-	root, err := r.imageRoot(arch, binary)
+	root, err := rootfs.Source{Clone: r.root, Program: binary, Licences: r.licences}.Small(arch)
 	if err != nil {
 		return err
 	}
+	dockerfile, err := os.ReadFile(filepath.Join(r.root, "Dockerfile"))
+	if err != nil {
+		return err
+	}
+	settings, err := lastStage(string(dockerfile))
+	if err != nil {
+		return err
+	}
+	if settings.Labels["org.opencontainers.image.version"] != r.version {
+		return fmt.Errorf("the labels of the Dockerfile must have the version %s", r.version)
+	}
+	created := r.time.Format(time.RFC3339)
 	var plain, layer bytes.Buffer
 	if err := r.packer().Tar(&plain, root); err != nil {
 		return err
@@ -41,7 +47,11 @@ func (r *release) image(arch, binary string) error {
 	}
 	var blobs layout
 	layerRef := blobs.add("application/vnd.oci.image.layer.v1.tar+gzip", layer.Bytes())
-	config, err := blobs.addJSON("application/vnd.oci.image.config.v1+json", r.imageConfig(arch, digest(plain.Bytes())))
+	config, err := blobs.addJSON("application/vnd.oci.image.config.v1+json", map[string]any{
+		"created": created, "architecture": arch, "os": "linux", "config": settings,
+		"rootfs":  map[string]any{"type": "layers", "diff_ids": []string{digest(plain.Bytes())}},
+		"history": []map[string]string{{"created": created, "created_by": "make release"}},
+	})
 	if err != nil {
 		return err
 	}
@@ -72,124 +82,6 @@ func (r *release) image(arch, binary string) error {
 		return err
 	}
 	return errors.Join(r.packer().Tar(f, blobs.sorted()), f.Close())
-}
-
-// imageRoot returns what is in the image.
-func (r *release) imageRoot(arch, binary string) ([]archive.Entry, error) {
-	program, err := os.ReadFile(binary)
-	if err != nil {
-		return nil, err
-	}
-	settings, err := os.ReadFile(filepath.Join(r.root, "packaging", "files", "cassandra.yaml"))
-	if err != nil {
-		return nil, err
-	}
-	terms, err := os.ReadFile(filepath.Join(r.root, "LICENSE"))
-	if err != nil {
-		return nil, err
-	}
-	notice, err := os.ReadFile(filepath.Join(r.root, "NOTICE"))
-	if err != nil {
-		return nil, err
-	}
-	var roots bytes.Buffer
-	for c := range bundle.Roots() {
-		if c.Constraint == nil { // a PEM file cannot express time-limited trust
-			if err := pem.Encode(&roots, &pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate}); err != nil {
-				return nil, err
-			}
-		}
-	}
-	list, err := shellAndTools(arch)
-	if err != nil {
-		return nil, err
-	}
-	folder := func(name string, mode int64, owner int) archive.Entry {
-		return archive.Entry{Name: name + "/", Mode: mode, Owner: owner}
-	}
-	text := func(name, text string, owner int) archive.Entry {
-		return archive.Entry{Name: name, Mode: 0o644, Data: []byte(text), Owner: owner}
-	}
-	list = append(list,
-		folder("docker-entrypoint-initdb.d", 0o755, 0),
-		folder("etc/cassandra", 0o755, cassandraID),
-		text("etc/cassandra/cassandra.yaml", string(settings), cassandraID), // it has no password, and any user may run the image
-		text("etc/cassandra/cassandra-rackdc.properties", "dc=dc1\nrack=rack1\n", cassandraID),
-		text("etc/cassandra/cassandra-env.sh", "# The config builder of cass-operator needs this file. Only under the operator are its -D properties read.\n", cassandraID),
-		text("etc/group", fmt.Sprintf("root:x:0:\ncassandra:x:%d:\n", cassandraID), 0),
-		text("etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n", 0),
-		text("etc/passwd", fmt.Sprintf("root:x:0:0:root:/root:/bin/bash\ncassandra:x:%d:%[1]d::/var/lib/cassandra:/bin/sh\n", cassandraID), 0),
-		text("etc/ssl/certs/ca-certificates.crt", roots.String(), 0),
-		folder("root", 0o700, 0),
-		folder("tmp", 0o1777, 0),
-		archive.Entry{Name: "usr/local/bin/helenus", Mode: 0o755, Data: program},
-		text("usr/share/doc/helenus/LICENSE", string(terms), 0),
-		text("usr/share/doc/helenus/NOTICE", string(notice), 0),
-		text("usr/share/doc/helenus/THIRD-PARTY-LICENSES", string(r.licences), 0),
-		folder("var/lib/cassandra", 0o1777, cassandraID),
-		folder("var/log/cassandra", 0o1777, cassandraID),
-	)
-	link := func(to string, names ...string) {
-		for _, name := range names {
-			list = append(list, archive.Entry{Name: name, Link: to})
-		}
-	}
-	link("usr/bin", "bin")
-	link("usr/local/bin/helenus", "ready-probe.sh")
-	for _, name := range []string{"cassandra", "cqlsh", "curl", "docker-entrypoint.sh", "nc", "nodetool"} {
-		link("helenus", "usr/local/bin/"+name)
-	}
-	for _, name := range []string{"cassandra", "cqlsh", "nodetool"} {
-		link("/usr/local/bin/helenus", "opt/cassandra/bin/"+name)
-	}
-	link("/usr/local/bin/helenus", "opt/bitnami/scripts/cassandra/entrypoint.sh", "opt/bitnami/scripts/cassandra/run.sh")
-	link("/opt/cassandra/bin", "opt/bitnami/cassandra/bin")
-	link("/etc/cassandra", "opt/cassandra/conf", "opt/bitnami/cassandra/conf")
-	link("/var/log/cassandra", "opt/cassandra/logs", "opt/bitnami/cassandra/logs")
-	link("/var/lib/cassandra", "opt/cassandra/data")
-	return withParents(list), nil
-}
-
-// withParents adds the folders that the entries lack, and sorts them by name.
-func withParents(list []archive.Entry) []archive.Entry {
-	for _, e := range list {
-		for dir := path.Dir(path.Clean(e.Name)); dir != "."; dir = path.Dir(dir) {
-			if !slices.ContainsFunc(list, func(x archive.Entry) bool { return x.Name == dir+"/" }) {
-				list = append(list, archive.Entry{Name: dir + "/", Mode: 0o755})
-			}
-		}
-	}
-	return (&layout{list}).sorted()
-}
-
-// imageConfig returns the image's configuration. Entry point, command, volume and ports match the official image,
-// except for Thrift.
-func (r *release) imageConfig(arch, diff string) map[string]any {
-	created := r.time.Format(time.RFC3339)
-	return map[string]any{
-		"created": created, "architecture": arch, "os": "linux",
-		"config": map[string]any{
-			"Env": []string{
-				"PATH=/opt/cassandra/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "CASSANDRA_HOME=/opt/cassandra", "CASSANDRA_CONF=/etc/cassandra",
-			},
-			// A node that joins may copy data for a long time.
-			"Healthcheck": map[string]any{
-				"Test": []string{"CMD", "/ready-probe.sh"}, "Interval": 5 * time.Second, "Timeout": 10 * time.Second, "Retries": 3,
-				"StartPeriod": 24 * time.Hour, "StartInterval": 250 * time.Millisecond,
-			},
-			"Entrypoint":   []string{"docker-entrypoint.sh"},
-			"Cmd":          []string{"cassandra", "-f"},
-			"ExposedPorts": map[string]any{"7000/tcp": struct{}{}, "7001/tcp": struct{}{}, "7199/tcp": struct{}{}, "9042/tcp": struct{}{}},
-			"Volumes":      map[string]any{"/var/lib/cassandra": struct{}{}},
-			"Labels": map[string]string{
-				"org.opencontainers.image.title": "Helenus", "org.opencontainers.image.version": r.version,
-				"org.opencontainers.image.licenses": "Apache-2.0 AND GPL-2.0-only AND GPL-3.0-or-later AND LGPL-2.1-or-later",
-				"org.opencontainers.image.source":   "https://github.com/helenusdb/helenus",
-			},
-		},
-		"rootfs":  map[string]any{"type": "layers", "diff_ids": []string{diff}},
-		"history": []map[string]string{{"created": created, "created_by": "make release"}},
-	}
 }
 
 // descriptor names a blob.

@@ -14,7 +14,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -24,7 +23,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/packaging/internal/archive"
+	"github.com/helenusdb/helenus/packaging/internal/command"
 	"github.com/helenusdb/helenus/packaging/internal/languages"
+	"github.com/helenusdb/helenus/packaging/internal/licences"
 )
 
 // targets are the systems that a release is for.
@@ -71,7 +72,7 @@ func run(out string, chosen []string) error {
 	if err != nil {
 		return err
 	}
-	if r.licences, err = r.collectLicences(chosen); err != nil {
+	if r.licences, err = licences.Collect(r.root, chosen); err != nil {
 		return err
 	}
 	r.languages = &languages.Builder{Root: r.root, Version: r.version, Licences: r.licences, Packer: r.packer(), Create: r.create}
@@ -95,11 +96,11 @@ var versionConst = regexp.MustCompile(`(?m)^const version = "(.+)"$`)
 
 // begin clones the repository, reads the version and prepares the output folder.
 func begin(clone, out string) (*release, error) {
-	top, err := output("", nil, "git", "rev-parse", "--show-toplevel")
+	top, err := command.Output("", nil, "git", "rev-parse", "--show-toplevel")
 	if err != nil {
 		return nil, err
 	}
-	if _, err := output("", nil, "git", "clone", "--quiet", "--shared", strings.TrimSpace(top), clone); err != nil {
+	if _, err := command.Output("", nil, "git", "clone", "--quiet", "--shared", strings.TrimSpace(top), clone); err != nil {
 		return nil, err
 	}
 	r := &release{root: clone, out: out}
@@ -112,7 +113,7 @@ func begin(clone, out string) (*release, error) {
 		return nil, fmt.Errorf("cmd/helenus/version.go names no version")
 	}
 	r.version = string(m[1])
-	seconds, err := output(r.root, nil, "git", "log", "-1", "--format=%ct")
+	seconds, err := command.Output(r.root, nil, "git", "log", "-1", "--format=%ct")
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +162,7 @@ func (r *release) make(goos, arch string) error {
 		binary += ".exe"
 	}
 	// Time zones are built in: neither Windows nor the image has them.
-	if _, err := output(r.root, []string{"CGO_ENABLED=0", "GOOS=" + goos, "GOARCH=" + arch}, "go", "build", "-trimpath", "-buildvcs=true",
+	if _, err := command.Output(r.root, []string{"CGO_ENABLED=0", "GOOS=" + goos, "GOARCH=" + arch}, "go", "build", "-trimpath", "-buildvcs=true",
 		"-tags", "timetzdata", "-ldflags", "-s -w", "-o", binary, "./cmd/helenus"); err != nil {
 		return err
 	}
@@ -215,17 +216,4 @@ func (r *release) finish() error {
 		return err
 	}
 	return os.WriteFile(filepath.Join(r.out, "SHA256SUMS"), []byte(sums.String()), 0o644)
-}
-
-// output runs a command in a folder and returns what it prints. An error includes its stderr.
-func output(dir string, env []string, name string, args ...string) (string, error) {
-	cmd := exec.Command(name, args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)
-	var errs strings.Builder
-	cmd.Stderr = &errs
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, errs.String())
-	}
-	return string(out), nil
 }

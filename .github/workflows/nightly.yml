@@ -51,7 +51,7 @@ jobs:
       - if: matrix.target == 'platforms'
         run: sudo apt-get update && sudo apt-get install -y wine wine64 binutils-mingw-w64 qemu-user
       - if: matrix.target == 'release-test'
-        run: sudo apt-get update && sudo apt-get install -y rpm
+        run: sudo apt-get update && sudo apt-get install -y rpm buildah debootstrap debian-archive-keyring
       - if: matrix.target != 'kubernetes' && matrix.target != 'release-test'
         run: make nightly
       # These two targets need root. Ubuntu's sources have the tools of the image only for the runner's own processor.

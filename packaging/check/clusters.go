@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -19,6 +20,7 @@ type cluster struct {
 	probe, stop []string // stop may be nil
 	volume      string
 	want        string // in a row of system.local
+	password    string // of the role cassandra, or "" without logins
 }
 
 // replay starts all nodes at once, writes a row, stops them with their hook, and starts them again at other addresses.
@@ -48,7 +50,11 @@ func (k *cluster) replay(e *engine) error {
 			}
 			roots[i] = c.root
 		}
-		if err := errors.Join(k.use(e.running, round == 0), e.stopAll()); err != nil {
+		err := k.use(e.running, round == 0)
+		if err == nil && round == 0 && k.password != "" {
+			err = k.keepsLogins(e)
+		}
+		if err := errors.Join(err, e.stopAll()); err != nil {
 			return err
 		}
 	}
@@ -64,9 +70,9 @@ func (k *cluster) use(nodes []*container, first bool) (err error) {
 	c := nodes[0] // its nodetool has the default port
 	err = c.await(fmt.Sprintln(len(nodes)), "sh", "-c", "nodetool status | grep -c ^UN")
 	if first {
-		err = errors.Join(err, c.prints("", "cqlsh", "-e", "CONSISTENCY ALL;"+strings.Replace(script, ": 1}", ": 3}", 1)))
+		err = errors.Join(err, c.prints("", k.cqlsh("CONSISTENCY ALL;"+strings.Replace(script, ": 1}", ": 3}", 1))...))
 	}
-	err = errors.Join(err, nodes[2].await("written", "cqlsh", "-e", "CONSISTENCY ALL;"+written), c.prints(k.want, "cqlsh", "-e", local),
+	err = errors.Join(err, nodes[2].await("written", k.cqlsh("CONSISTENCY ALL;"+written)...), c.prints(k.want, k.cqlsh(local)...),
 		c.prints("", "ls", k.volume+"/data/k"))
 	if k.stop == nil {
 		return err
@@ -105,23 +111,65 @@ func readDocument(name string, into any) error {
 	return yaml.Unmarshal([]byte(documents[len(documents)-1]), into)
 }
 
-func composeFile(e *engine) error {
-	var file struct {
-		Services map[string]struct {
-			Environment map[string]string
-			Volumes     []string
+// composeFile returns a replay of docs/compose.yaml, for a user whose shell has the given CASSANDRA_PASSWORD.
+func composeFile(password string) func(*engine) error {
+	return func(e *engine) error {
+		var file struct {
+			Services map[string]struct {
+				Environment map[string]*string
+				Volumes     []string
+			}
 		}
+		if err := readDocument("compose.yaml", &file); err != nil {
+			return err
+		}
+		k := cluster{hosts: slices.Sorted(maps.Keys(file.Services)), probe: e.config.Healthcheck.Test[1:], want: "Compose", password: password}
+		service := file.Services[k.hosts[0]]
+		_, k.volume, _ = strings.Cut(service.Volumes[0], ":")
+		for name, value := range service.Environment {
+			if value != nil {
+				k.env = append(k.env, name+"="+*value)
+			} else if name == "CASSANDRA_PASSWORD" && password != "" {
+				k.env = append(k.env, name+"="+password)
+			}
+		}
+		return k.replay(e)
 	}
-	if err := readDocument("compose.yaml", &file); err != nil {
+}
+
+// keepsLogins stops each node in turn, and logs in at another one. Only one node of three would have the role without more replicas.
+func (k *cluster) keepsLogins(e *engine) error {
+	if err := errors.Join(driver{}.refused(), e.running[0].await("'3'", k.cqlsh("DESCRIBE ONLY KEYSPACE system_auth")...)); err != nil {
 		return err
 	}
-	k := cluster{hosts: slices.Sorted(maps.Keys(file.Services)), probe: e.config.Healthcheck.Test[1:], want: "Compose"}
-	service := file.Services[k.hosts[0]]
-	_, k.volume, _ = strings.Cut(service.Volumes[0], ":")
-	for name, value := range service.Environment {
-		k.env = append(k.env, name+"="+value)
+	for range k.hosts {
+		down := engine{running: e.running[:1]}
+		again := e.running[0].spec
+		e.running = e.running[1:]
+		if err := down.stopAll(); err != nil {
+			return err
+		}
+		time.Sleep(3 * time.Second) // a node caches a login for two seconds
+		if err := e.running[0].prints(k.want, k.cqlsh(local)...); err != nil {
+			return err
+		}
+		c, err := e.run(again)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(c.await("", k.probe...), e.running[1].await("written", k.cqlsh("CONSISTENCY ALL;"+written)...)); err != nil {
+			return err
+		}
 	}
-	return k.replay(e)
+	return nil
+}
+
+// cqlsh returns the command that runs statements.
+func (k *cluster) cqlsh(statements string) []string {
+	if k.password == "" {
+		return []string{"cqlsh", "-e", statements}
+	}
+	return []string{"cqlsh", "-u", "cassandra", "-p", k.password, "-e", statements}
 }
 
 func statefulSet(e *engine) error {
@@ -150,7 +198,7 @@ func statefulSet(e *engine) error {
 	pod := set.Spec.Template.Spec
 	c := pod.Containers[0]
 	k := cluster{
-		spec: spec{user: pod.Security.User}, hosts: podNames(set.Spec.Service), probe: c.Probe.Exec.Command, stop: c.Lifecycle["preStop"].Exec.Command,
+		spec: spec{user: fmt.Sprintf("%d:%[1]d", pod.Security.User)}, hosts: podNames(set.Spec.Service), probe: c.Probe.Exec.Command, stop: c.Lifecycle["preStop"].Exec.Command,
 		volume: c.Mounts[0]["mountPath"], want: "datacenter1",
 	}
 	for _, v := range c.Env {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,11 +15,12 @@ import (
 	"time"
 )
 
-// engine stands in for Docker. A container is a copy of the image's root folder with its own mounts and host name. All
+// engine stands in for Docker. A container is an overlay on the image's root folder, with its own mounts, processes and host name. All
 // containers share the network of this process, which has nothing but loopback.
 type engine struct {
 	root    string
 	config  *imageConfig
+	dir     string // the folder for the containers
 	running []*container
 }
 
@@ -26,39 +28,57 @@ type engine struct {
 type spec struct {
 	env     []string
 	files   map[string]string // by path; a path that ends with a slash is an empty volume
+	volumes map[string]string // folders of this machine, by their paths in the container
 	command []string          // nil for the image's
-	user    int
-	root    string // of a container that is started again
+	user    string            // "" for the image's
+	root    string            // of a container that is started again
 }
 
 type container struct {
 	spec
 	process *exec.Cmd
+	first   *os.Process // the container's process 1, or nil if it has ended at once
 	ended   chan error
 }
 
 // enter prepares the mounts of a container, as root, and runs its command. Its arguments are the root folder, the user
 // and the command.
-const enter = `root=$1 user=$2; shift 2; cd "$root" && mkdir -p proc dev && mount -t proc proc proc &&
+const enter = `root=$1 user=$2; shift 2; cd "$root" && mkdir -p proc dev && mount -t proc proc proc && mount -t tmpfs tmpfs dev &&
 for d in null zero urandom; do touch dev/$d && mount --bind /dev/$d dev/$d; done && ln -sfn /proc/self/fd dev/fd &&
-hostname container && exec chroot --userspec="$user:$user" . /usr/bin/env -i "$@"`
+hostname container && exec chroot --userspec="$user" . /usr/bin/env -i "$@"`
+
+// create makes the root folder of a new container. Its mounts end with this process.
+func (e *engine) create(s spec) (string, error) {
+	dir, err := os.MkdirTemp(e.dir, "container-")
+	if err != nil {
+		return "", err
+	}
+	root := filepath.Join(dir, "root")
+	if err := errors.Join(put(dir, "root/", ""), put(dir, "upper/", ""), put(dir, "work/", ""),
+		command("mount", "-t", "overlay", "-o", fmt.Sprintf("lowerdir=%s,upperdir=%s/upper,workdir=%[2]s/work", e.root, dir), "overlay", root)); err != nil {
+		return "", err
+	}
+	err = put(root, "/etc/hosts", "127.0.0.1 localhost container\n")
+	for path, folder := range s.volumes {
+		err = errors.Join(err, put(root, path+"/", ""), command("mount", "--bind", folder, filepath.Join(root, path)))
+	}
+	for path, text := range s.files {
+		err = errors.Join(err, put(root, path, text))
+	}
+	return root, err
+}
 
 // run starts a container and does not wait for it.
 func (e *engine) run(s spec) (c *container, err error) {
 	if s.root == "" {
-		if s.root, err = os.MkdirTemp(filepath.Dir(e.root), "container-"); err != nil {
+		if s.root, err = e.create(s); err != nil {
 			return nil, err
-		}
-		if err := errors.Join(command("cp", "-a", e.root+"/.", s.root), put(s.root, "/etc/hosts", "127.0.0.1 localhost container\n")); err != nil {
-			return nil, err
-		}
-		for path, text := range s.files {
-			if err := put(s.root, path, text); err != nil {
-				return nil, err
-			}
 		}
 	}
-	s.env = slices.Concat(e.config.Env, []string{"HOME=/root"}, s.env)
+	s.env, s.user = slices.Concat([]string{"HOME=/root"}, e.config.Env, s.env), cmp.Or(s.user, e.config.User, "0")
+	if _, err := strconv.Atoi(s.user); err == nil {
+		s.user += ":0" // as Docker does for a number that /etc/passwd lacks
+	}
 	if s.command == nil {
 		s.command = e.config.Cmd
 	}
@@ -68,7 +88,7 @@ func (e *engine) run(s spec) (c *container, err error) {
 	}
 	defer log.Close()
 	c = &container{spec: s, ended: make(chan error, 1)}
-	c.process = exec.Command("unshare", slices.Concat([]string{"--mount", "--uts", "sh", "-c", enter, "sh", s.root, strconv.Itoa(s.user)},
+	c.process = exec.Command("unshare", slices.Concat([]string{"--mount", "--uts", "--pid", "--fork", "sh", "-c", enter, "sh", s.root, s.user},
 		s.env, e.config.Entrypoint, s.command)...)
 	c.process.Stdout, c.process.Stderr = log, log
 	if err := c.process.Start(); err != nil {
@@ -76,13 +96,24 @@ func (e *engine) run(s spec) (c *container, err error) {
 	}
 	go func() { c.ended <- c.process.Wait() }()
 	e.running = append(e.running, c)
-	// Until then the process is not in the container.
-	return c, c.until("its start", func() error {
-		if root, _ := os.Readlink(fmt.Sprintf("/proc/%d/root", c.process.Process.Pid)); root != s.root {
-			return errors.New("its root is " + root)
-		}
-		return nil
-	})
+	return c, c.until("its start", c.findFirst)
+}
+
+// findFirst finds the container's process 1. It fails until that process has entered the root folder.
+func (c *container) findFirst() error {
+	child, err := exec.Command("pgrep", "-P", strconv.Itoa(c.process.Process.Pid)).Output()
+	pid, _ := strconv.Atoi(strings.TrimSpace(string(child))) // without a child, the next step fails
+	if root, _ := os.Readlink(fmt.Sprintf("/proc/%d/root", pid)); root != c.root {
+		return errors.Join(errors.New("its root is "+root), err)
+	}
+	c.first, err = os.FindProcess(pid)
+	return err
+}
+
+func (c *container) signal(s os.Signal) {
+	if c.first != nil {
+		_ = c.first.Signal(s) // it may have ended
+	}
 }
 
 // put writes a file into a root folder, as docker cp does.
@@ -98,9 +129,10 @@ func put(root, path, text string) error {
 func (c *container) exec(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	user := strconv.Itoa(c.user)
-	out, err := exec.CommandContext(ctx, "nsenter", slices.Concat([]string{"--target", strconv.Itoa(c.process.Process.Pid), "--mount", "--uts", "--root", "--wd",
-		"--setuid", user, "--setgid", user, "/usr/bin/env", "-i"}, c.env, args)...).CombinedOutput()
+	cmd := exec.CommandContext(ctx, "nsenter", slices.Concat([]string{"--target", strconv.Itoa(c.first.Pid), "--mount", "--uts", "--pid",
+		"chroot", "--userspec=" + c.user, c.root, "/usr/bin/env", "-i"}, c.env, args)...)
+	cmd.WaitDelay = time.Second // the command outlives nsenter
+	out, err := cmd.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("%q: %w\n%s", args, err, out)
 	}
@@ -136,17 +168,30 @@ func (c *container) logs() string {
 	return string(text)
 }
 
+// killAll ends the containers as docker kill does.
+func (e *engine) killAll() {
+	for _, c := range e.running {
+		c.signal(os.Kill)
+		select {
+		case <-c.ended:
+		case <-time.After(patience):
+		}
+	}
+	e.running = nil
+}
+
 // stopAll ends the containers as docker stop does.
 func (e *engine) stopAll() (err error) {
 	for _, c := range e.running {
-		_ = c.process.Process.Signal(syscall.SIGTERM) // it may have ended
+		c.signal(syscall.SIGTERM)
 		select {
 		case end := <-c.ended:
 			if end != nil {
 				err = errors.Join(err, fmt.Errorf("the container ended badly: %w\n%s", end, c.logs()))
 			}
 		case <-time.After(patience):
-			err = errors.Join(err, errors.New("the container does not end on SIGTERM"), c.process.Process.Kill())
+			c.signal(os.Kill)
+			err = errors.Join(err, errors.New("the container does not end on SIGTERM"))
 		}
 	}
 	e.running = nil

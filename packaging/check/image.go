@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 )
 
 // maxImage is how large an image may be.
@@ -101,8 +102,14 @@ func leavesCassandra(root string, env []string, entry string, args []string) err
 
 // imageConfig is how an image wants to be run.
 type imageConfig struct {
-	Env, Entrypoint, Cmd []string
-	Healthcheck          struct{ Test []string }
+	Env, Entrypoint, Cmd  []string
+	User                  string
+	ExposedPorts, Volumes map[string]struct{}
+	Healthcheck           struct {
+		Test                           []string
+		Interval, Timeout, StartPeriod time.Duration
+		Retries                        int
+	}
 }
 
 // unpack extracts the image of an OCI archive into root, using dir as scratch space. It verifies each blob's digest.

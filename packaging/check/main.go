@@ -1,4 +1,4 @@
-// Command check installs a release as users do: the deb, the rpm, the archive, the container image, go install, and the
+// Command check installs a release as users do: the deb, the rpm, the archive, the container images, go install, and the
 // Go packages in another module. Each must serve a CQL session. It needs Linux and root. It installs only into an
 // overlay or a temporary folder, and nodes listen only on loopback.
 //
@@ -21,8 +21,8 @@ func main() {
 	case len(os.Args) < 2:
 		fmt.Fprintln(os.Stderr, "usage: check OUT [WAY ...]")
 		os.Exit(2)
-	case os.Args[1] == replayFlag:
-		err = replay(os.Args[2])
+	case os.Args[1] == isolatedFlag:
+		err = isolatedChecks[os.Args[2]](os.Args[3], os.Args[4])
 	default:
 		err = run(os.Args[1], os.Args[2:])
 	}
@@ -47,7 +47,8 @@ func run(out string, chosen []string) error {
 		{"rpm", "helenus-*." + map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[runtime.GOARCH] + ".rpm", rpm.check},
 		{"archive", "helenus-*-linux-" + runtime.GOARCH + ".tar.gz", checkArchive},
 		{"image", "helenus-*-image-linux-" + runtime.GOARCH + ".tar", checkImage},
-		{"containers", "helenus-*-image-linux-" + runtime.GOARCH + ".tar", checkUses},
+		{"containers", "helenus-*-image-linux-" + runtime.GOARCH + ".tar", isolated("containers")},
+		{"dockerfile", "helenus-*-image-linux-" + runtime.GOARCH + ".tar", isolated("dockerfile")},
 		{"go install", "", checkInstall},
 		{"go packages", "", checkPackages},
 	}

@@ -7,53 +7,96 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/gocql/gocql"
 )
 
-// replayFlag makes this program replay the uses of an image. It must have a network of its own.
-const replayFlag = "-replay"
+// isolatedFlag makes this program run one of the functions in isolatedChecks.
+const isolatedFlag = "-isolated"
 
-// checkUses replays what tools do with the image, at its default addresses and ports.
-func checkUses(path string, _ client) error {
-	self, err := os.Executable()
-	if err != nil {
-		return err
+// isolatedChecks run nodes at their default addresses and ports. Each takes a temporary folder and the archive of the release's image.
+var isolatedChecks = map[string]func(dir, archive string) error{"containers": replay, "dockerfile": checkDockerfile}
+
+// isolated returns a check that runs one of isolatedChecks in a network with nothing but loopback, because nodes call the addresses in their
+// settings and folders. Its mounts and processes end with it. It inherits this machine's network as file 3, for fetching packages.
+func isolated(name string) func(string, client) error {
+	return func(archive string, _ client) error {
+		self, err := os.Executable()
+		if err != nil {
+			return err
+		}
+		network, err := os.Open("/proc/self/ns/net")
+		if err != nil {
+			return err
+		}
+		defer network.Close()
+		dir, remove, err := temporary()
+		if err != nil {
+			return err
+		}
+		defer remove()
+		cmd := exec.Command("unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", `ip link set lo up && exec "$@"`, "sh",
+			self, isolatedFlag, name, dir, archive)
+		cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = os.Stdout, os.Stderr, []*os.File{network}
+		return cmd.Run()
 	}
-	cmd := exec.Command("unshare", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh", self, replayFlag, path)
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	return cmd.Run()
 }
 
-func replay(path string) error {
-	dir, remove, err := temporary()
+// online begins a command of an isolated check that needs this machine's network.
+var online = []string{"nsenter", "--net=/proc/1/fd/3"}
+
+// use is something that a tool or a user does with an image.
+type use struct {
+	name string
+	run  func(*engine) error
+}
+
+var moduleUses = []use{
+	{"Testcontainers for Java", javaModule}, {"Testcontainers for Java, with logins and TLS", javaModuleWithTLS},
+	{"Testcontainers for Go", goModule}, {"Testcontainers for Go, with TLS", goModuleWithTLS},
+	{"Testcontainers for Python", pythonModule}, {"Testcontainers for Node.js", nodeModule},
+}
+
+// replay runs what tools do with the small image.
+func replay(dir, archive string) error {
+	e, err := load(dir, archive)
 	if err != nil {
 		return err
 	}
-	defer remove()
-	e := &engine{root: filepath.Join(dir, "root")}
-	if e.config, err = unpack(path, dir, e.root); err != nil {
-		return err
-	}
-	var failed error
-	for _, use := range []struct {
-		name string
-		run  func(*engine) error
-	}{
-		{"Testcontainers for Java", javaModule}, {"Testcontainers for Java, with logins and TLS", javaModuleWithTLS},
-		{"Testcontainers for Go", goModule}, {"Testcontainers for Go, with TLS", goModuleWithTLS},
-		{"Testcontainers for Python", pythonModule}, {"Testcontainers for Node.js", nodeModule},
+	return e.try("small", slices.Concat(moduleUses, []use{
 		{fmt.Sprint(len(healthChecks)+1, " health checks"), checkHealth}, {"init files", initFiles}, {"an edited cassandra.yaml", editedFile},
 		{"Bitnami's variables and volume", bitnami}, {"the StatefulSet of Kubernetes' tutorial", tutorial},
-		{"docs/compose.yaml", composeFile}, {"docs/statefulset.yaml", statefulSet},
-	} {
-		if err := errors.Join(use.run(e), e.stopAll()); err != nil {
-			fmt.Printf("  FAILED    %s: %v\n", use.name, err)
-			failed = errors.New("not all uses of the image work")
+		{"docs/compose.yaml", composeFile("")}, {"docs/compose.yaml with a password", composeFile("s3cret")}, {"docs/statefulset.yaml", statefulSet},
+		{"the console", console},
+	}))
+}
+
+// load returns an engine for the image in an archive.
+func load(dir, archive string) (e *engine, err error) {
+	if dir, err = os.MkdirTemp(dir, "image-"); err != nil {
+		return nil, err
+	}
+	e = &engine{root: filepath.Join(dir, "root"), dir: dir}
+	e.config, err = unpack(archive, dir, e.root)
+	return e, err
+}
+
+// try runs uses of the named image, and prints their results. The variable ONLY selects those whose names match it.
+func (e *engine) try(image string, uses []use) (failed error) {
+	for _, u := range uses {
+		if chosen, err := regexp.MatchString(os.Getenv("ONLY"), u.name); err != nil {
+			return err
+		} else if !chosen {
+			fmt.Printf("  left out  %-10s%s\n", image, u.name)
+		} else if err := errors.Join(u.run(e), e.stopAll()); err != nil {
+			fmt.Printf("  FAILED    %-10s%s: %v\n", image, u.name, err)
+			failed = fmt.Errorf("not all uses of the image %s work", image)
 		} else {
-			fmt.Printf("  replayed  %s\n", use.name)
+			fmt.Printf("  replayed  %-10s%s\n", image, u.name)
 		}
 	}
 	return failed
@@ -187,5 +230,5 @@ func bitnami(e *engine) error {
 	ann := driver{user: "ann", password: "s3cret"}
 	return errors.Join(c.await("east", "/opt/bitnami/cassandra/bin/cqlsh", "-u", "ann", "-p", "s3cret", "-e", local), ann.expect(written, "written twice"),
 		driver{}.refused(), driver{user: "cassandra", password: "cassandra"}.refused(), c.prints("", "ls", "/bitnami/cassandra/data/data/k"),
-		c.prints("", "grep", "CASSANDRA_COLOUR has no effect", "/var/log/cassandra/system.log"))
+		c.prints("", "grep", "CASSANDRA_COLOUR has no effect", "/opt/bitnami/cassandra/logs/system.log"))
 }

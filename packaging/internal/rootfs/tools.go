@@ -1,4 +1,4 @@
-package main
+package rootfs
 
 import (
 	"archive/tar"
@@ -11,9 +11,10 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/packaging/internal/archive"
+	"github.com/helenusdb/helenus/packaging/internal/command"
 )
 
-// debianFiles are what the image takes from Debian's packages: by package, the name there and the name in the image.
+// debianFiles are what the small image takes from Debian's packages: by package, the name there and the name in the image.
 var debianFiles = []struct {
 	name  string
 	files [][2]string
@@ -64,7 +65,7 @@ func shellAndTools(arch string) (list []archive.Entry, err error) {
 		}
 		list = append(list, files...)
 		if p.name != "base-files" {
-			fields, err := output("", nil, "dpkg-deb", "--field", found[0], "Package", "Version", "Source", "Built-Using")
+			fields, err := command.Output("", nil, "dpkg-deb", "--field", found[0], "Package", "Version", "Source", "Built-Using")
 			if err != nil {
 				return nil, err
 			}
@@ -85,7 +86,7 @@ func download(dir, arch string) error {
 		return err
 	}
 	apt := func(args ...string) error {
-		_, err := output(dir, nil, "apt-get", append([]string{"-o", "Dir::State::Lists=" + filepath.Join(dir, "lists"), "-o", "Dir::Cache=" + dir,
+		_, err := command.Output(dir, nil, "apt-get", append([]string{"-o", "Dir::State::Lists=" + filepath.Join(dir, "lists"), "-o", "Dir::Cache=" + dir,
 			"-o", "Dir::State::status=" + os.DevNull, "-o", "APT::Architecture=" + arch, "-o", "APT::Architectures=" + arch}, args...)...)
 		return err
 	}
@@ -101,7 +102,7 @@ func download(dir, arch string) error {
 
 // extract returns files of a package, by the ends of their names.
 func extract(deb string, files [][2]string) (list []archive.Entry, err error) {
-	data, err := output("", nil, "dpkg-deb", "--fsys-tarfile", deb)
+	data, err := command.Output("", nil, "dpkg-deb", "--fsys-tarfile", deb)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,5 @@
-package main
+// Package licences gathers the licences of all that is linked into the program.
+package licences
 
 import (
 	"bytes"
@@ -8,18 +9,20 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/helenusdb/helenus/packaging/internal/command"
 )
 
 // licenceFile matches the names of licence files.
 var licenceFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents|unlicen[cs]e)([.-].*)?$`)
 
-// collectLicences returns the licences of Go and of all modules linked for the given systems. It includes licence files
+// Collect returns the licences of Go and of all modules linked for the given systems. It includes licence files
 // in the parent folders of each used package. A module without a licence is an error.
-func (r *release) collectLicences(systems []string) ([]byte, error) {
+func Collect(root string, systems []string) ([]byte, error) {
 	files := map[string][]string{} // by "module version"
 	for _, t := range systems {
 		goos, arch, _ := strings.Cut(t, "/")
-		list, err := output(r.root, []string{"CGO_ENABLED=0", "GOOS=" + goos, "GOARCH=" + arch}, "go", "list", "-deps",
+		list, err := command.Output(root, []string{"CGO_ENABLED=0", "GOOS=" + goos, "GOARCH=" + arch}, "go", "list", "-deps",
 			"-f", "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}\t{{$.Dir}}{{end}}{{end}}", "./cmd/helenus")
 		if err != nil {
 			return nil, err
@@ -48,7 +51,7 @@ func (r *release) collectLicences(systems []string) ([]byte, error) {
 			}
 		}
 	}
-	goroot, err := output(r.root, nil, "go", "env", "GOROOT")
+	goroot, err := command.Output(root, nil, "go", "env", "GOROOT")
 	if err != nil {
 		return nil, err
 	}
@@ -57,8 +60,8 @@ func (r *release) collectLicences(systems []string) ([]byte, error) {
 		return nil, fmt.Errorf("the licence of Go is not in %s: %w", strings.TrimSpace(goroot), err)
 	}
 	files["The Go standard library"] = own
-	files["The libraries of the web console"] = []string{filepath.Join(r.root, "cluster/instance/console/dist/LICENSES.txt")}
-	files["The stop words and ASCII forms of indexes"] = []string{filepath.Join(r.root, "cql/internal/lexicon/data/LICENSES.txt")}
+	files["The libraries of the web console"] = []string{filepath.Join(root, "cluster/instance/console/dist/LICENSES.txt")}
+	files["The stop words and ASCII forms of indexes"] = []string{filepath.Join(root, "cql/internal/lexicon/data/LICENSES.txt")}
 	var b bytes.Buffer
 	b.WriteString("Helenus contains these modules. Each stands under its own terms, which follow.\n\n")
 	names := make([]string, 0, len(files))

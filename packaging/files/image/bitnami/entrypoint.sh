@@ -1,0 +1,3 @@
+#!/bin/bash
+. /opt/bitnami/scripts/cassandra-env.sh
+exec "$@"
