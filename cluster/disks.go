@@ -116,7 +116,7 @@ func watchDisks(o *Options) *dataDisks {
 			d.halt("commit_failure_policy", p, err)
 		} else {
 			d.failure.CompareAndSwap(nil, &err)
-			o.Log.ErrorContext(event.Sick.Mark(), "The commit log has failed: all writes fail until the node is restarted", slog.Any("reason", err))
+			o.Log.ErrorContext(event.Begins(event.CommitLog, err), "The commit log has failed: all writes fail until the node is restarted", slog.Any("reason", err))
 		}
 	}
 	return d
@@ -198,7 +198,7 @@ func (d *dataDisks) diskFailed(op vfs.Op, name string, err error) {
 
 func (d *dataDisks) giveUp(i int, reason error) {
 	if d.GiveUp(i) {
-		d.opts.Log.Error("A data directory is given up, because disk_failure_policy is best_effort. Its rows come from the other replicas",
+		d.opts.Log.ErrorContext(event.Strikes(event.Disk, reason), "A data directory is given up, because disk_failure_policy is best_effort. Its rows come from the other replicas",
 			slog.String("directory", d.opts.Disks.More[i-1]), slog.Any("reason", reason))
 	}
 	wake.Up(d.lost)

@@ -181,7 +181,7 @@ func (n *Node) Close() (err error) {
 
 // Drain implements admin.Maintainer. It disconnects clients and flushes all memtables. The files do not change afterwards.
 func (n *Node) Drain(ctx context.Context) error {
-	n.opts.Log.InfoContext(event.Stop.Mark(), "DRAINING: starting drain process")
+	n.opts.Log.InfoContext(event.Event{Kind: event.Stop}.Mark(), "DRAINING: starting drain process")
 	n.life.BeginDrain()
 	if err := n.Clients.StopClients(ctx); err != nil {
 		return err

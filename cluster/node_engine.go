@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -254,7 +255,7 @@ func (n *Node) logReplay(stats *storage.Stats) {
 			slog.Any("sstables", stats.Doubtful))
 	}
 	if stats.LogLost {
-		log.Warn("The commit log was emptied although the node was not drained: the writes that it had not flushed are lost here")
+		log.WarnContext(event.Strikes(event.CommitLog, nil), "The commit log was emptied although the node was not drained: the writes that it had not flushed are lost here")
 	}
 	for _, name := range stats.Waiting {
 		log.Warn("Data of a table that the schema lacks are kept until the schema has it. If it was dropped, delete them", slog.String("path", name))

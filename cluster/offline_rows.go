@@ -68,17 +68,23 @@ func (n *StoppedNode) Close() error {
 	return n.lock.Close()
 }
 
-// read fills n from the node's files.
-func (n *StoppedNode) read(fsys vfs.FS, dir string, others []string) error {
+// ReadMetadata reads the metadata log of a data folder without changing or locking it.
+func ReadMetadata(fsys vfs.FS, dir string) (*metadata.Log, error) {
 	if _, err := format.ReadMark(fsys, dir); err != nil {
-		return err
+		return nil, err
 	}
 	log, err := metadata.ReadLog(fsys, path.Join(dir, metadataName), schema.NewSnapshot(system.Keyspaces()...))
+	if err == nil && log == nil {
+		err = fmt.Errorf("%s has no schema: its node has never been part of a cluster, or its %s is empty", dir, metadataName)
+	}
+	return log, err
+}
+
+// read fills n from the node's files.
+func (n *StoppedNode) read(fsys vfs.FS, dir string, others []string) error {
+	log, err := ReadMetadata(fsys, dir)
 	if err != nil {
 		return err
-	}
-	if log == nil {
-		return fmt.Errorf("%s has no schema: its node has never been part of a cluster, or its %s is empty", dir, metadataName)
 	}
 	if others, err = directoriesOf(fsys, log.Host, dir, others); err != nil {
 		return err

@@ -102,6 +102,12 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations: {summary: "Requests find too few live replicas."}
+      - alert: HelenusClientErrors
+        # A driver answers the code "unprepared" by preparing its statement again, so the application sees no error.
+        expr: increase(helenus_client_errors_total{code!="unprepared"}[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Clients keep getting errors. See nodetool topqueries."}
       - alert: HelenusStoresHints
         expr: increase(cassandra_storage_hints_total[5m]) > 0
         for: 15m

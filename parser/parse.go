@@ -59,20 +59,22 @@ func ParseIn(d cql.Dialect, text string) (*Parsed, error) {
 	if b.err != nil {
 		return nil, b.err
 	}
-	if s, ok := p.Statement.(*ast.Select); ok {
-		s.Explain, s.Analyze = explaining > 0, explaining > 1
-	}
 	p.Literals = literals(text, toks)
 	p.Shaped = shaped(p.Statement)
 	p.Markers = number(p.Statement)
 	if len(p.Markers) > maxMarkers {
 		return nil, cql.Invalidf("Too many markers(?). %d markers exceed the allowed maximum of %d", len(p.Markers), maxMarkers)
 	}
+	if s, ok := p.Statement.(*ast.Select); ok {
+		s.Explain, s.Analyze = explaining > 0, explaining > 1
+	} else if explaining > 0 {
+		p.Statement, p.Shaped = &ast.ExplainChange{Change: p.Statement}, false
+	}
 	return p, nil
 }
 
-// explainWords returns how many tokens the prefix EXPLAIN or EXPLAIN ANALYZE takes up at the start of a SELECT. For any other statement it
-// returns 0, so that these words cause the same syntax error as in Cassandra.
+// explainWords returns how many tokens the prefix EXPLAIN or EXPLAIN ANALYZE takes up at the start of a SELECT, or EXPLAIN at the start
+// of CREATE, ALTER or DROP. For any other statement it returns 0, so that these words cause the same syntax error as in Cassandra.
 func explainWords(text string, toks []Token) (n int) {
 	for _, word := range [...]string{"explain", "analyze"} {
 		if n == len(toks) || toks[n].Kind != kindIdent || !strings.EqualFold(text[toks[n].Start:toks[n].End], word) {
@@ -80,10 +82,13 @@ func explainWords(text string, toks []Token) (n int) {
 		}
 		n++
 	}
-	if n == 0 || n == len(toks) || toks[n].Kind != wordKind("SELECT") {
+	if n == 0 || n == len(toks) {
 		return 0
 	}
-	return n
+	if k := toks[n].Kind; k == wordKind("SELECT") || n == 1 && (k == wordKind("CREATE") || k == wordKind("ALTER") || k == wordKind("DROP")) {
+		return n
+	}
+	return 0
 }
 
 // parse runs the grammar on the tokens. A text without tokens is an error too.

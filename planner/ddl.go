@@ -14,6 +14,8 @@ import (
 // schema calls Change on the newest snapshot, so that the statement's checks and its change are atomic.
 type SchemaPlan struct {
 	Change func(*schema.Snapshot, *schema.Env) (schema.Result, error)
+	// Explained is set only for EXPLAIN. It holds the plan of the explained change, and Change then changes nothing.
+	Explained *SchemaPlan
 
 	// The following fields let the method Guarded plan the statement again. That is needed because guardrails can remove properties from
 	// the statement.
@@ -243,7 +245,7 @@ func (s *scope) prepareOther(st ast.Statement) (*Plan, error) {
 	}
 	s.shapeSafe = false
 	if ok {
-		return &Plan{Kind: KindOther, Body: &SchemaPlan{d, st, s.keyspace, s.env}}, nil
+		return &Plan{Kind: KindOther, Body: &SchemaPlan{Change: d, statement: st, keyspace: s.keyspace, env: s.env}}, nil
 	}
 	if p, ok, err := s.prepareAccess(st); ok {
 		return &Plan{Kind: KindOther, Body: p}, err

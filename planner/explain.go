@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/request"
@@ -14,8 +15,8 @@ func (p *SelectPlan) Explain() string {
 	w := p.Where
 	steps := []string{"one partition"}
 	switch {
-	case w.KeyRange && p.indexes() != nil:
-		steps[0] = "index " + strings.Join(p.indexes(), " and ")
+	case w.KeyRange && p.Indexes() != nil:
+		steps[0] = "index " + strings.Join(p.Indexes(), " and ")
 	case w.KeyRange && w.token != nil:
 		steps[0] = "token range scan"
 	case w.KeyRange:
@@ -39,6 +40,23 @@ func (p *SelectPlan) Explain() string {
 	return strings.Join(steps, ", ")
 }
 
+// Filtered returns the columns whose restrictions are served by neither the partition key nor an index. A column may appear several times.
+func (p *SelectPlan) Filtered() (columns []*schema.Column) {
+	w := p.Where
+	filters := slices.Clip(w.filters)
+	for _, x := range w.slices { // in a scan, a slice is sought in every partition
+		if w.KeyRange && !x.multi {
+			filters = append(filters, x.asFilters()...)
+		}
+	}
+	for i := range filters {
+		if w.indexOf(&filters[i]) == nil {
+			columns = append(columns, filters[i].column)
+		}
+	}
+	return columns
+}
+
 // indexOf returns the index that finds the rows for a filter, or nil.
 func (r *Restrictions) indexOf(f *filterTerm) *schema.Index {
 	switch {
@@ -54,8 +72,8 @@ func (r *Restrictions) indexOf(f *filterTerm) *schema.Index {
 	return (&request.Filter{Column: f.column, Op: f.op}).IndexOf(r.Table)
 }
 
-// indexes returns the names of the indexes that serve the statement.
-func (p *SelectPlan) indexes() (names []string) {
+// Indexes returns the names of the indexes that serve the statement.
+func (p *SelectPlan) Indexes() (names []string) {
 	if p.Nearest != nil {
 		names = append(names, p.Where.Table.AttachedOn(p.Nearest.column, schema.TargetSimple).Name)
 	}
@@ -77,4 +95,21 @@ func (s *scope) explaining(of *Plan, analyze bool) *Plan {
 	body.Explained, body.Analyze = of, analyze
 	p.Body, p.Result = &body, []Spec{s.named("name", types.TText), s.named("value", types.TText)}
 	return &p
+}
+
+// explainChange turns the plan of a schema change into that of its EXPLAIN, which requires the same permissions.
+func explainChange(p *Plan, err error) (*Plan, error) {
+	if err != nil {
+		return nil, err
+	}
+	change, ok := p.Body.(*SchemaPlan)
+	if !ok {
+		return nil, cql.Invalidf("EXPLAIN takes a SELECT or a change of the schema")
+	}
+	nothing := func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{NoOp: true}, nil }
+	p.Body = &SchemaPlan{Change: nothing, Explained: change}
+	for _, name := range []string{"statement", "effect", "reason"} {
+		p.Result = append(p.Result, Spec{Keyspace: schema.StatementsTable.Keyspace, Table: schema.StatementsTable.Name, Name: name, Type: types.TText})
+	}
+	return p, nil
 }

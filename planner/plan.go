@@ -113,6 +113,8 @@ func Prepare(snap *schema.Snapshot, keyspace string, st ast.Statement, markers [
 	switch st := st.(type) {
 	case *ast.Select:
 		p, err = s.prepareSelect(st)
+	case *ast.ExplainChange:
+		return explainChange(Prepare(snap, keyspace, st.Change, markers, env))
 	case *ast.Transaction:
 		p, err = s.prepareTransaction(st)
 	default:

@@ -49,11 +49,11 @@ func (p *backPressure) set(table schema.UUID, name string, backlog int, throughp
 	}
 	if backlog == 0 {
 		delete(next, table)
-		p.bg.Log.InfoContext(event.Well.Mark(), "Writes to a table are no longer slowed for its compaction", slog.String("table", name))
+		p.bg.Log.InfoContext(event.Ends(name), "Writes to a table are no longer slowed for its compaction", slog.String("table", name))
 	} else {
 		if next[table] == nil {
 			next[table] = &brake{origin: time.Now()}
-			p.bg.Log.WarnContext(event.Sick.Mark(), "Compaction is behind, so writes to the table are slowed. If that lasts, raise compaction_throughput or concurrent_compactors",
+			p.bg.Log.WarnContext(event.Begins(name, nil), "Compaction is behind, so writes to the table are slowed. If that lasts, raise compaction_throughput or concurrent_compactors",
 				slog.String("table", name), slog.Int("waiting_sstables", backlog))
 		}
 		share := firstShare * math.Exp2(-halvingPart*float64(backlog-p.limit)/float64(p.limit))

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/internal/index"
@@ -115,7 +116,7 @@ func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
 	}
 	stats.Segments, stats.Records, stats.TornBytes = ls.Segments, ls.Records, ls.TornBytes
 	if ls.TornBytes > 0 {
-		e.opts.Log.Warn("The commit log ends in bytes that cannot be read, as a crash or a bad block leaves them. The writes in them are lost here",
+		e.opts.Log.WarnContext(event.Strikes(event.CommitLog, nil), "The commit log ends in bytes that cannot be read, as a crash or a bad block leaves them. The writes in them are lost here",
 			slog.Int("bytes", ls.TornBytes))
 	}
 	stats.Unknown, stats.Truncated, stats.Mutations = r.unknown, r.truncated, int(r.mutations.Load())

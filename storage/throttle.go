@@ -128,9 +128,9 @@ func (t *writeThrottle) logRefusal(old, next *pressure) {
 	was, is := old != nil && old.refuse != nil, next != nil && next.refuse != nil
 	switch {
 	case is && !was:
-		t.bg.Log.ErrorContext(event.Sick.Mark(), "Writes are refused", slog.String("reason", next.refuse.Error()))
+		t.bg.Log.ErrorContext(event.Begins(event.Writes, next.refuse), "Writes are refused", slog.String("reason", next.refuse.Error()))
 	case was && !is:
-		t.bg.Log.InfoContext(event.Well.Mark(), "Writes are accepted again")
+		t.bg.Log.InfoContext(event.Ends(event.Writes), "Writes are accepted again")
 	}
 }
 

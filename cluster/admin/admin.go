@@ -211,7 +211,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.desk != nil {
 		w.Header().Set(DeskHeader, s.desk.name)
 	}
-	if status, err := s.admit(r); err != nil {
+	role, status, err := s.admit(r)
+	if err != nil {
 		if status == http.StatusUnauthorized {
 			w.Header().Set("WWW-Authenticate", `Basic realm="helenus"`)
 		}
@@ -253,10 +254,14 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	result, err := s.call(r.Context(), v, body)
 	if v.traits&logged != 0 {
 		attrs := []any{slog.String("verb", name), slog.String("client", r.RemoteAddr), slog.Int64("took_ms", time.Since(began).Milliseconds())}
+		outcome := "ended"
 		if err != nil {
+			outcome = "failed"
 			attrs = append(attrs, slog.String("error", err.Error()))
 		}
-		s.opts.Log.InfoContext(event.Operation.Mark(), "Admin verb", attrs...)
+		e := event.Event{Kind: event.Operation, Subject: name, Role: role, Ago: time.Since(began)}
+		e.Text = fmt.Sprintf("nodetool %s %s after %d ms", name, outcome, e.Ago.Milliseconds())
+		s.opts.Log.InfoContext(e.Mark(), "Admin verb", attrs...)
 	}
 	if err != nil {
 		s.fail(w, err)

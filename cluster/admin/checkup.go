@@ -91,6 +91,8 @@ type Vitals struct {
 	Timeouts     int64    `json:"timeouts"`
 	Unavailables int64    `json:"unavailables"`
 	Failures     int64    `json:"failures"`
+	// Errors counts all errors that clients have got, by the names of their codes. It is nil for a node of an earlier version.
+	Errors map[string]int64 `json:"errors,omitzero"`
 
 	// Heap is the heap size of the whole process.
 	Heap          int64 `json:"heap"`

@@ -38,11 +38,11 @@ func (c *caller) encrypted() bool {
 // If an admin token is configured, each request needs the token or a superuser's login. Without a token, only programs on this machine may
 // call. If there is no token but the node requires logins, most requests also need a superuser's login. Root and the node's user can send
 // a secret instead of that login (see pass.go).
-func (s *Server) admit(r *http.Request) (status int, err error) {
+func (s *Server) admit(r *http.Request) (loggedIn string, status int, _ error) {
 	who, known := r.Context().Value(callerKey{}).(*caller)
 	monitors := slices.Contains(monitorPaths, r.URL.Path)
 	if s.opts.OnlyTLS && !monitors && (!known || !who.encrypted()) {
-		return http.StatusUpgradeRequired, errors.New("the admin endpoint requires TLS")
+		return "", http.StatusUpgradeRequired, errors.New("the admin endpoint requires TLS")
 	}
 	// An address that cannot be parsed is invalid, and so does not count as local.
 	from, _ := netip.ParseAddrPort(r.RemoteAddr)
@@ -54,26 +54,26 @@ func (s *Server) admit(r *http.Request) (status int, err error) {
 			given = password
 		}
 		if s.isToken(given) {
-			return 0, nil
+			return "", 0, nil
 		}
 	} else {
 		if err := checkLocal(r, from.Addr().Unmap()); err != nil {
-			return http.StatusForbidden, err
+			return "", http.StatusForbidden, err
 		}
 		verb, isVerb := strings.CutPrefix(r.URL.Path, "/v1/")
 		v, exists := s.verbs[verb]
 		if s.opts.Login == nil || monitors || isVerb && (verb == "" || exists && v.traits&harmless != 0) || s.desk.isPass(r.Header.Get(PassHeader)) {
-			return 0, nil
+			return "", 0, nil
 		}
 		need = "this node has logins: run nodetool on its machine as root or as the node's user, or give a superuser's login with -u and -pw"
 	}
 	if s.opts.Login == nil || role == "" {
-		return http.StatusUnauthorized, errors.New(need)
+		return "", http.StatusUnauthorized, errors.New(need)
 	}
 	if err := s.opts.Login(r.Context(), role, password, from.Addr().Unmap()); err != nil {
-		return http.StatusUnauthorized, fmt.Errorf("%s (%w)", need, err)
+		return "", http.StatusUnauthorized, fmt.Errorf("%s (%w)", need, err)
 	}
-	return 0, nil
+	return role, 0, nil
 }
 
 // checkLocal admits programs on this machine, but not web pages in a local browser. The request must come from a loopback address, and its

@@ -41,7 +41,7 @@ func TestWithoutCredentials(t *testing.T) {
 				if password != "" {
 					r.SetBasicAuth("boss", password)
 				}
-				if _, err := s.admit(r); (err == nil) != (open || password == "right") {
+				if _, _, err := s.admit(r); (err == nil) != (open || password == "right") {
 					t.Errorf("%s, token %q, password %q: %v", request, token, password, err)
 				}
 			}

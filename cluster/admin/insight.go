@@ -34,6 +34,10 @@ type QuerySelection struct {
 // TopQueries lists the costliest statements of the cluster.
 type TopQueries struct {
 	Statements []statements.Judged `json:"statements"`
+	// Failing lists statements that have errors, and are too cheap for the list above. Its row of the other statements includes them.
+	Failing []statements.Judged `json:"failing,omitempty"`
+	// OnlyOwn is true if the statements of other roles are hidden.
+	OnlyOwn bool `json:"only_own,omitempty"`
 	// Missing lists the nodes whose figures are left out.
 	Missing []Asked `json:"missing,omitempty"`
 }

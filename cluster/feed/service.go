@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/notice"
@@ -197,7 +198,9 @@ func (s *Service) failIfLate(w *watch, f *metadata.Feed) {
 	next := f.Clone()
 	next.State, next.Scans = metadata.FeedFailed, nil
 	next.Reason = fmt.Sprintf("it has been behind for longer than its max_lag of %v. %s", f.MaxLag, resumeAdvice(f))
-	s.offer(w, f, next, func() { s.opts.Log.Error("A change feed has failed: "+next.Reason, slog.String("feed", f.Name)) })
+	s.offer(w, f, next, func() {
+		s.opts.Log.ErrorContext(redact.Quoting("A change feed has failed: nodetool feeds tells why"), "A change feed has failed: "+next.Reason, slog.String("feed", f.Name))
+	})
 }
 
 // takeOverIfFree makes this node the runner of a feed that has none, or whose runner is silent.

@@ -9,7 +9,7 @@
 //
 //	u32 length, u32 CRC-32C   of the rest, little-endian
 //	u8 kind                   see recordSample
-//	body                      see appendSample; the other kinds are JSON
+//	body                      see appendSample and appendRow; the other kinds are JSON
 //
 // A reader stops at the first record that is torn or damaged, and the writer goes on from there.
 package history

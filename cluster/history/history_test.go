@@ -222,12 +222,12 @@ func TestBudget(t *testing.T) {
 }
 
 func FuzzSample(f *testing.F) {
-	f.Add(appendSample(nil, &sample{from: 1, to: 9000}, []statements.Row{{ID: 1, Figures: statements.Figures{Times: statements.Times{Counts: []int64{1}}}}}))
+	f.Add(appendRow(appendSample(nil, &sample{from: 1, to: 9000}), 1, &statements.Figures{Calls: 1, Times: statements.Times{Counts: []int64{1}}}))
 	f.Fuzz(func(_ *testing.T, b []byte) {
 		scanRecords(strings.NewReader(string(b)), int64(len(b)), func(byte, []byte) {})
 		d, c := decoder(b), newCollector(Query{To: 1e5, Step: fineStep, Statements: 3, Viewer: statements.Viewer{All: true}})
 		s := d.head()
-		s.rows = d.rows(nil)
+		s.rows = append(new(d).oldRows(nil), d.rows(nil)...)
 		c.addSample(&s)
 		c.finish()
 	})

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/statements"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 const (
@@ -28,6 +28,8 @@ type Query struct {
 	// Statements is the number of statements wanted.
 	Statements int               `json:"statements,omitempty"`
 	Viewer     statements.Viewer `json:"viewer"`
+	// Trend, unless 0, is the ID of the only statement wanted. The report then has that statement's figures for each step.
+	Trend statements.ID `json:"trend,omitempty"`
 	// Since hides the statements of all samples that have not begun after this time.
 	Since int64 `json:"since,omitempty"`
 }
@@ -51,12 +53,17 @@ func (q *Query) Fit(now time.Time, points int64) {
 type Report struct {
 	// Covered says for each step how many of its milliseconds the node has recorded.
 	Covered []int64 `json:"covered,omitempty"`
-	// Metrics holds a value for each step, by name: the rate a second of a metric that counts, and otherwise the highest value.
+	// Metrics holds a value for each step, by name: the rate a second of a metric that counts, and otherwise the highest value. The
+	// codes of errors that have not occurred are left out.
 	Metrics map[string][]float32 `json:"metrics,omitempty"`
 	// Gaps lists the times after the node's first record for which it has none.
 	Gaps       [][2]int64       `json:"gaps,omitempty"`
 	Events     []Event          `json:"events,omitempty"`
 	Statements []statements.Row `json:"statements,omitempty"`
+	// Hidden holds the times of the events that the viewer may not see.
+	Hidden []int64 `json:"hidden,omitempty"`
+	// Trend holds the figures of the statement Query.Trend for each step.
+	Trend []statements.Figures `json:"trend,omitempty"`
 	// Partial is true if the disk has not answered in time, so that the report has only what was in memory.
 	Partial bool `json:"partial,omitempty"`
 	// DroppedAt is the last time at which a role with the viewer's name was dropped, or 0. Earlier statements are another role's.
@@ -72,6 +79,10 @@ func (r *Recorder) Read(ctx context.Context, q Query) (*Report, error) {
 	r.mu.Lock()
 	now, samples, events := r.o.Now(), slices.Clone(r.samples), slices.Clone(r.events)
 	samples = append(samples, r.sampleLocked(now, totals, r.o.Statements.Recent()))
+	for _, s := range r.states {
+		s.Lasts = true
+		events = append(events, s.asOf(now.UnixMilli()))
+	}
 	r.mu.Unlock()
 	c, read := newCollector(q), make(chan *collector, 1)
 	select {
@@ -94,6 +105,11 @@ func (r *Recorder) Read(ctx context.Context, q Query) (*Report, error) {
 		c.addEvent(e)
 	}
 	return c.finish(), nil
+}
+
+// ReadFolder answers a query from the files of a node that does not run.
+func ReadFolder(fs vfs.FS, dir string, q Query, now time.Time) *Report {
+	return newStore(fs, dir, 1).collect(q, now.UnixMilli(), math.MaxInt64).finish()
 }
 
 // collect reads the events of a query, and its samples up to the time "until".
@@ -119,11 +135,8 @@ func (s *store) collect(q Query, now, until int64) *collector {
 			c.addSample(x)
 		}
 	})
-	first, last := q.From, q.To
-	if q.Statements > 0 && !q.Viewer.All { // a role may have been dropped within the first sample, or at any later time
-		first, last = max(first-coarseStep, 0), max(last, now+1)
-	}
-	s.events.scan(first, last, func(kind byte, body []byte) {
+	// A state may have begun at any earlier time. It may have ended at any later time, and so may a role.
+	s.events.scan(0, max(q.To, now), func(kind byte, body []byte) {
 		if e := new(Event); kind == recordEvent && json.Unmarshal(body, e) == nil {
 			c.addEvent(*e)
 		}
@@ -145,9 +158,11 @@ func newCollector(q Query) *collector {
 	c := &collector{q: q, sum: statements.Sum{}}
 	if q.Step > 0 {
 		c.Covered, c.Metrics = make([]int64, (q.To-q.From+q.Step-1)/q.Step), map[string][]float32{}
-		for m, name := range metricNames {
+		for m := range c.series {
 			c.series[m] = make([]float32, len(c.Covered))
-			c.Metrics[name] = c.series[m]
+		}
+		if q.Trend != 0 {
+			c.Trend = make([]statements.Figures, len(c.Covered))
 		}
 	}
 	return c
@@ -169,7 +184,7 @@ func (c *collector) addSample(s *sample) {
 		c.Gaps = append(c.Gaps, [2]int64{from, to})
 	}
 	if c.reached = max(c.reached, s.to); q.Statements > 0 && (q.Since == 0 || s.from > q.Since) && s.belongs(q.From, q.To) {
-		c.sum.Add(q.Viewer.Visible(slices.Clone(s.rows))...)
+		c.addRows(s)
 	}
 	for i := max(s.from-q.From, 0) / max(q.Step, 1); i < int64(len(c.Covered)) && q.From+i*q.Step < s.to && s.from < s.to; i++ {
 		from, to := q.From+i*q.Step, q.From+(i+1)*q.Step
@@ -188,28 +203,59 @@ func (c *collector) addSample(s *sample) {
 	}
 }
 
+func (c *collector) addRows(s *sample) {
+	for _, r := range s.rows {
+		if !c.q.Viewer.Sees(r.Role) || c.q.Trend != 0 && r.ID != c.q.Trend {
+			continue
+		}
+		if c.sum.Add(r); len(c.Trend) > 0 {
+			step := ((s.from+s.to)/2 - c.q.From) / c.q.Step
+			c.Trend[min(max(step, 0), int64(len(c.Trend)-1))].Add(&r.Figures)
+		}
+	}
+}
+
 func (c *collector) addEvent(e Event) {
 	if v := c.q.Viewer; !v.All && v.Role != "" && e.DroppedRole == v.Role {
 		c.DroppedAt = max(c.DroppedAt, e.At)
 	}
-	if e.At >= c.q.From && e.At < c.q.To && (c.q.Viewer.All || e.Kind.OfHealth()) {
+	if e.Kind.OfHealth() || c.overlaps(&e) { // an event outside of the range can end a state within it
 		c.Events = append(c.Events, e)
 	}
 }
 
+func (c *collector) overlaps(e *Event) bool {
+	return e.At < c.q.To && (e.Lasts || e.At >= c.q.From || e.End > c.q.From)
+}
+
 func (c *collector) finish() *Report {
-	for m, series := range c.series {
-		for i := 0; Metric(m).counts() && i < len(series); i++ {
+	for m := range metricCount {
+		series := c.series[m]
+		for i := 0; m.counts() && i < len(series); i++ {
 			series[i] *= 1000 / float32(max(c.Covered[i], 1000)) // a moment is too short for a rate
 		}
+		if series != nil && (m < Errors || slices.ContainsFunc(series, func(v float32) bool { return v > 0 })) {
+			c.Metrics[m.name()] = series
+		}
 	}
-	slices.SortFunc(c.Events, func(a, b Event) int { return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(a.Text, b.Text)) })
-	seen := map[bool]int{}
-	c.Events = slices.DeleteFunc(slices.Compact(c.Events), func(e Event) bool {
-		seen[e.Kind.OfHealth()]++
-		return seen[e.Kind.OfHealth()] > reportedEvents
-	})
-	slices.Reverse(c.Events)
-	c.Statements = c.sum.Top(c.q.Statements)
+	c.finishEvents()
+	c.Statements = c.sum.Top(c.q.Statements, statements.MaxFailing)
 	return &c.Report
+}
+
+// finishEvents keeps the newest events of the range, and all states that last.
+func (c *collector) finishEvents() {
+	all, seen := withEnds(c.Events), map[bool]int{}
+	c.Events = nil
+	for _, e := range slices.Backward(all) {
+		if !c.overlaps(&e) || seen[e.Kind.OfHealth()] >= reportedEvents && !e.Lasts {
+			continue
+		}
+		if seen[e.Kind.OfHealth()]++; c.q.Viewer.All || e.Kind.OfHealth() {
+			c.Events = append(c.Events, e)
+		} else {
+			c.Hidden = append(c.Hidden, e.At)
+		}
+	}
+	slices.Reverse(c.Events)
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,6 +62,7 @@ type Recorder struct {
 	events   []Event
 	settings map[string]string
 	closed   bool
+	states   states
 }
 
 // Open starts to record. It does not wait for the disk.
@@ -72,12 +74,12 @@ func Open(o Options) *Recorder {
 	}
 	r := &Recorder{
 		o: o, store: newStore(o.FS, o.Dir, fraction), sampled: o.Now(), totals: o.Metrics(), settings: o.Settings(),
-		work: make(chan struct{}, 1), written: make(chan struct{}), reading: make(chan struct{}, 1),
+		states: states{}, work: make(chan struct{}, 1), written: make(chan struct{}), reading: make(chan struct{}, 1),
 	}
 	// This empty sample shows the next start that there was a run, even if the run ends at once.
 	now, settings := r.sampled.UnixMilli(), r.settings
 	r.samples = []sample{{from: now, to: now}}
-	r.Note(Event{Kind: event.Start, Text: strings.TrimSpace("Started Helenus " + o.Version)})
+	r.Note(Event{Kind: event.Start, Subject: event.Process, Text: strings.TrimSpace("Started Helenus " + o.Version)})
 	ctx, cancel := context.WithCancel(context.Background())
 	var sampling sync.WaitGroup
 	r.stopSampling = func() {
@@ -96,7 +98,8 @@ func (r *Recorder) Close(orderly bool) {
 	}
 	r.stopSampling()
 	if orderly {
-		r.Note(Event{Kind: event.Stop, Text: "Stopped"})
+		r.EndStates(func(*Event) bool { return true })
+		r.Note(Event{Kind: event.Stop, Subject: event.Process, Text: "Stopped"})
 		r.takeSample(true)
 	}
 	r.mu.Lock()
@@ -111,25 +114,45 @@ func (r *Recorder) Close(orderly bool) {
 
 // Note records an event without waiting. An event without a time happens now.
 func (r *Recorder) Note(e Event) {
-	if e.Text = fmt.Sprintf("%.300s", e.Text); e.At == 0 {
-		e.At = r.o.Now().UnixMilli()
-	}
+	now := r.o.Now().UnixMilli()
+	e.At, e.Text, e.Cause = cmp.Or(e.At, now), fmt.Sprintf("%.300s", e.Text), fmt.Sprintf("%.300s", e.Cause)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	for _, e := range r.states.follow(e, now) {
+		r.queueEventLocked(e)
+	}
+}
+
+// EndStates ends the states that the callback selects, because their subject is gone.
+func (r *Recorder) EndStates(selects func(*Event) bool) {
+	now := r.o.Now().UnixMilli()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for key, s := range r.states {
+		if e := s.asOf(now); selects(&e) {
+			e.End = now
+			r.queueEventLocked(e)
+			delete(r.states, key)
+		}
+	}
+}
+
+func (r *Recorder) queueEventLocked(e Event) {
 	if n := len(r.events); !r.closed && (n < waitingEvents || n < 2*waitingEvents && e.Kind.OfHealth()) {
 		r.events = append(r.events, e)
 		wake.Up(r.work)
 	}
 }
 
-// NoteSettings records how the settings have changed, and reports whether they have.
-func (r *Recorder) NoteSettings() bool {
+// NoteSettings records how the settings were changed by a role, which may be "", and reports whether they were.
+func (r *Recorder) NoteSettings(role string) bool {
 	next := r.o.Settings()
 	r.mu.Lock()
 	changes := changedSettings(r.settings, next, 0)
 	r.settings = next
 	r.mu.Unlock()
 	for _, e := range changes {
+		e.Role = role
 		r.Note(e)
 	}
 	return len(changes) > 0
@@ -212,10 +235,11 @@ func (r *Recorder) queueLocked(s sample) {
 func (r *Recorder) keepWriting(started int64, settings map[string]string) {
 	defer close(r.written)
 	last, _ := r.store.resume(started) // the writes below report a disk that fails
-	saved := loadSettings(r.o.FS, r.o.Dir)
+	r.o.Statements.Remember(r.store.fine.statements(started-day, started), started)
+	saved := LoadSettings(r.o.FS, r.o.Dir)
 	events := changedSettings(saved, settings, started)
 	if last.to != 0 && !last.final {
-		events = append(events, Event{At: last.to, Kind: event.Crash, Text: "Crashed, was killed or lost power soon after this time"})
+		events = append(events, Event{At: last.to, End: started, Kind: event.Crash, Subject: event.Process, Text: "Crashed, was killed or lost power soon after this time"})
 	}
 	r.mu.Lock()
 	r.events = append(events, r.events...)

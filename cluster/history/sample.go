@@ -3,6 +3,8 @@ package history
 import (
 	"encoding/binary"
 
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/errorcount"
 	"github.com/helenusdb/helenus/cql/statements"
 )
 
@@ -32,19 +34,43 @@ const (
 	MemoryLimit
 	CompactionsRunning
 	CompactionsPending
-	metricCount
+	Connections
+	// DiskUsedMiB and DiskSizeMiB describe the node's fullest disk.
+	DiskUsedMiB
+	DiskSizeMiB
+	HintsStored
+	HintsSent
+	// Errors is the first of the counts of errors, which has one metric for each errorcount.Kind.
+	Errors
+	metricCount = Errors + Metric(errorcount.Kinds)
 )
 
-var metricNames = [metricCount]string{
+var metricNames = [Errors]string{
 	"reads", "writes", "timeouts", "unavailables", "failures", "compactions_ended", "processor_ms", "rows_read", "rows_returned", "tombstones", "disk_reads",
 	"read_p50", "read_p99", "write_p50", "write_p99", "heap", "memtables", "request_memory", "memory_limit", "compactions_running", "compactions_pending",
+	"connections", "disk_used_mib", "disk_size_mib", "hints_stored", "hints_sent",
+}
+
+func (m Metric) name() string {
+	if m >= Errors {
+		return "errors_" + errorcount.Kind(m-Errors).String()
+	}
+	return metricNames[m]
 }
 
 // counts reports whether the metric adds up over time. Of any other metric, a longer interval keeps the highest value.
-func (m Metric) counts() bool { return m <= DiskReads }
+func (m Metric) counts() bool { return m <= DiskReads || m >= HintsStored }
 
 // Metrics holds a value for each Metric.
 type Metrics [metricCount]int64
+
+// SetErrors sets the counts of errors, and the three sums of them that earlier versions show.
+func (m *Metrics) SetErrors(counts errorcount.Counts) {
+	copy(m[Errors:], counts[:])
+	of := func(code cql.ErrorCode) int64 { return counts[errorcount.KindOf(code)] }
+	m[Timeouts], m[Failures] = of(cql.CodeReadTimeout)+of(cql.CodeWriteTimeout), of(cql.CodeReadFailure)+of(cql.CodeWriteFailure)
+	m[Unavailables] = of(cql.CodeUnavailable)
+}
 
 // sample describes what a node has done between two times, which are in Unix milliseconds.
 type sample struct {
@@ -55,7 +81,7 @@ type sample struct {
 	rows    []statements.Row
 }
 
-// setRows keeps the costliest statements, and derives from all of them the metrics that the node does not count otherwise.
+// setRows keeps the costliest and the failing statements, and derives from all of them the metrics that the node does not count otherwise.
 func (s *sample) setRows(rows []statements.Row) {
 	var read, written statements.Times
 	m := &s.metrics
@@ -72,7 +98,7 @@ func (s *sample) setRows(rows []statements.Row) {
 		}
 	}
 	m[ReadP50], m[ReadP99], m[WriteP50], m[WriteP99] = read.Quantile(0.5), read.Quantile(0.99), written.Quantile(0.5), written.Quantile(0.99)
-	s.rows = statements.Top(rows, heldRows)
+	s.rows = statements.Top(rows, heldRows, statements.MaxFailing)
 }
 
 // extend adds the sample that follows s.
@@ -88,38 +114,31 @@ func (s *sample) extend(next *sample) {
 	sum := statements.Sum{}
 	sum.Add(s.rows...)
 	sum.Add(next.rows...)
-	s.rows = sum.Top(heldRows)
+	s.rows = sum.Top(heldRows, statements.MaxFailing)
 }
 
-// appendSample encodes a sample with the given rows. All numbers are uvarints, and a list begins with its length.
+// appendSample encodes a sample without its rows. All numbers are uvarints, and a list begins with its length.
 //
-//	from, to - from, 1 if final, the list of metrics
-//	for each row: its ID, the list of Figures.Sums, PartitionMiB, Times.First, the list Times.Counts
-func appendSample(dst []byte, s *sample, rows []statements.Row) []byte {
-	put := func(numbers ...int64) {
-		for _, n := range numbers {
-			dst = binary.AppendUvarint(dst, uint64(n))
-		}
-	}
-	final := int64(0)
+//	from, to - from, 1 if final, the list of metrics without its last zeros
+func appendSample(dst []byte, s *sample) []byte {
+	final, metrics := int64(0), s.metrics[:]
 	if s.final {
 		final = 1
 	}
-	put(s.from, s.to-s.from, final, int64(metricCount))
-	put(s.metrics[:]...)
-	for i := range rows {
-		r := &rows[i]
-		put(int64(r.ID), int64(len(r.Sums())))
-		for _, n := range r.Sums() {
-			put(*n)
-		}
-		put(r.PartitionMiB, int64(r.Times.First), int64(len(r.Times.Counts)))
-		put(r.Times.Counts...)
+	for len(metrics) > 0 && metrics[len(metrics)-1] == 0 {
+		metrics = metrics[:len(metrics)-1]
+	}
+	return appendNumbers(appendNumbers(dst, s.from, s.to-s.from, final, int64(len(metrics))), metrics...)
+}
+
+func appendNumbers(dst []byte, numbers ...int64) []byte {
+	for _, n := range numbers {
+		dst = binary.AppendUvarint(dst, uint64(n))
 	}
 	return dst
 }
 
-// decoder reads what appendSample has written. After the end or a malformed number, it yields zeros.
+// decoder reads what appendSample or appendRow has written. After the end or a malformed number, it yields zeros.
 type decoder []byte
 
 func (d *decoder) number() int64 {
@@ -150,8 +169,10 @@ func (d *decoder) head() (s sample) {
 	return s
 }
 
-// rows decodes the rest of a sample.
-func (d *decoder) rows(infos map[statements.ID]statements.Info) (rows []statements.Row) {
+// oldRows decodes the rows that earlier versions have written at the end of a sample:
+//
+//	for each row: its ID, the list of Figures.Sums, PartitionMiB, Times.First, the list Times.Counts
+func (d *decoder) oldRows(infos map[statements.ID]statements.Info) (rows []statements.Row) {
 	for len(*d) > 0 {
 		r := statements.Row{ID: statements.ID(d.number())}
 		sums := r.Sums()

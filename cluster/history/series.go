@@ -22,6 +22,9 @@ const (
 	recordSample = iota + 1
 	recordInfo
 	recordEvent
+	// A recordRows holds the statements of the sample that follows it. It begins with the end of that sample, because a crash can
+	// tear the two records apart.
+	recordRows
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// loadSettings returns the saved settings, or nil if they are lost.
-func loadSettings(fs vfs.FS, dir string) (saved map[string]string) {
+// LoadSettings returns the settings of a node's last run, or nil if they are lost.
+func LoadSettings(fs vfs.FS, dir string) (saved map[string]string) {
 	if smallfile.LastSettings.LoadJSON(fs, dir, &saved) != nil {
 		return nil
 	}
@@ -42,7 +42,7 @@ func changedSettings(old, next map[string]string, at int64) (events []Event) {
 	for _, name := range slices.Compact(names) {
 		if old != nil && old[name] != next[name] {
 			text := fmt.Sprintf("%s changed from %.100s to %.100s", name, cmp.Or(old[name], "its default"), cmp.Or(next[name], "its default"))
-			events = append(events, Event{At: at, Kind: event.Setting, Text: text})
+			events = append(events, Event{At: at, Kind: event.Setting, Subject: name, Text: text})
 		}
 	}
 	return events

@@ -2,7 +2,8 @@ package history
 
 import (
 	"encoding/json"
-	"strings"
+	"maps"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql/statements"
 	"github.com/helenusdb/helenus/internal/event"
@@ -22,8 +23,9 @@ const (
 const (
 	// These limits of a file add up to 27.75 MiB for all files, which leaves room below 32 MiB for their encryption.
 	sampleFileBytes, eventFileBytes = 4352 << 10, 768 << 10
-	// A sample has up to heldRows statements in memory, and up to storedRows in a file.
+	// A sample has up to heldRows costly statements in memory, and up to storedRows in a file. The failing ones come on top.
 	heldRows, storedRows = 64, 32
+	fewFailing           = 12
 )
 
 // store holds the files of the history. Only the writing goroutine may use the methods that add to it.
@@ -46,38 +48,54 @@ func newStore(fs vfs.FS, dir string, fraction int64) *store {
 // sampleAppender writes samples, and the texts of their statements.
 type sampleAppender struct {
 	appender
-	// described holds the statements that the current file describes, each with its index targets, because those can change.
-	described map[statements.ID]string
+	// described holds the statements that the current file describes.
+	described map[statements.ID]described
 }
 
-// described is the body of a recordInfo.
-type described struct {
-	ID statements.ID `json:"id"`
-	statements.Info
-}
-
-// add writes a sample with as many of its statements as the file's allowance has room for.
+// add writes a sample with as many of its statements as the file's allowance has room for. If room is short, it first gives up the failing
+// statements beyond fewFailing, then the costliest ones, and then those few.
 func (a *sampleAppender) add(s *sample) error {
 	return a.append(s.to, func(fresh bool) []byte {
 		if fresh || len(a.described) > statements.Capacity {
-			a.described = map[statements.ID]string{}
+			a.described = map[statements.ID]described{}
 		}
-		for n := storedRows; ; n = n * 3 / 4 {
-			var b []byte
-			rows := statements.Top(s.rows, n)
-			for _, r := range rows {
-				if targets, ok := a.described[r.ID]; r.ID != 0 && (!ok || targets != strings.Join(r.IndexTargets, ",")) {
-					b = appendJSON(b, recordInfo, described{r.ID, r.Info})
-				}
-			}
-			if b = appendRecord(b, recordSample, appendSample(nil, s, rows)); n == 0 || a.size+int64(len(b)) <= a.allowance(s.to, 0.98) {
-				for _, r := range rows {
-					a.described[r.ID] = strings.Join(r.IndexTargets, ",")
+		for n, failing := storedRows, statements.MaxFailing; ; {
+			b, news := a.encode(s, statements.Top(s.rows, n, failing))
+			switch {
+			case n+failing == 0 || a.size+int64(len(b)) <= a.allowance(s.to, 0.98):
+				for _, in := range news {
+					a.described[in.ID] = in
 				}
 				return b
+			case failing > fewFailing || n == 0:
+				failing /= 2
+			default:
+				n = n * 3 / 4
 			}
 		}
 	})
+}
+
+// encode returns the records for a sample with the given rows, and the descriptions that are among those records.
+func (a *sampleAppender) encode(s *sample, rows []statements.Row) (b []byte, news []described) {
+	var body []byte
+	slots := int64(len(a.described))
+	for i := range rows {
+		r := &rows[i]
+		in, known := a.described[r.ID]
+		if r.ID != 0 && (!known || r.LastError != "" && r.LastError != in.LastError) {
+			if in.ID, in.Info = r.ID, r.Info; !known {
+				slots++
+				in.Slot = slots
+			}
+			b, news = appendJSON(b, recordInfo, in), append(news, in)
+		}
+		body = appendRow(body, in.Slot, &r.Figures)
+	}
+	if body != nil {
+		b = appendRecord(b, recordRows, append(appendNumbers(nil, s.to), body...))
+	}
+	return appendRecord(b, recordSample, appendSample(nil, s)), news
 }
 
 func appendJSON(dst []byte, kind byte, v any) []byte {
@@ -89,21 +107,41 @@ func appendJSON(dst []byte, kind byte, v any) []byte {
 
 // samples passes on the samples of the files for a range of time. Only the samples that overlap the range get their rows.
 func (s *series) samples(from, to int64, withRows bool, each func(*sample)) {
-	infos := map[statements.ID]statements.Info{}
+	infos, slots := map[statements.ID]statements.Info{}, map[int64]described{}
+	var rows decoder
 	var x sample
 	s.scan(from, to+2*coarseStep, func(kind byte, body []byte) {
 		switch d := decoder(body); {
 		case kind == recordInfo && withRows:
 			if in := new(described); json.Unmarshal(body, in) == nil {
-				infos[in.ID] = in.Info
+				if infos[in.ID] = in.Info; in.Slot > 0 {
+					slots[in.Slot] = *in
+				}
 			}
+		case kind == recordRows && withRows:
+			rows = append(rows[:0], body...)
 		case kind == recordSample:
 			if x = d.head(); withRows && x.to > from && x.from < to {
-				x.rows = d.rows(infos)
+				if x.rows = d.oldRows(infos); rows.number() == x.to {
+					x.rows = rows.rows(slots)
+				}
 			}
+			rows = rows[:0]
 			each(&x)
 		}
 	})
+}
+
+// statements returns the statements that the files for a range of time describe. They lack their roles, which may have been dropped since.
+func (s *series) statements(from, to int64) []statements.Info {
+	all := map[statements.Info]bool{}
+	s.scan(from, to, func(kind byte, body []byte) {
+		if in := new(described); kind == recordInfo && len(all) < statements.Capacity && json.Unmarshal(body, in) == nil {
+			in.Role, in.LastError = "", ""
+			all[in.Info] = true
+		}
+	})
+	return slices.Collect(maps.Keys(all))
 }
 
 // last returns the newest sample of the files up to the given time, without its rows, or the zero value.
@@ -143,15 +181,15 @@ func (s *store) resume(now int64) (last sample, err error) {
 // addEvents writes events. Schema changes can come by the thousand, so they get the smallest share of a file, and health the largest.
 func (s *store) addEvents(events []Event) (err error) {
 	for a := &s.events; len(events) > 0 && err == nil; {
-		err = a.append(events[0].At, func(bool) (b []byte) {
-			for ; len(events) > 0 && events[0].At/a.span == a.number; events = events[1:] {
+		err = a.append(events[0].filedAt(), func(bool) (b []byte) {
+			for ; len(events) > 0 && events[0].filedAt()/a.span == a.number; events = events[1:] {
 				e, share := events[0], 0.8
 				if e.Kind.OfHealth() {
 					share = 0.99
 				} else if e.Kind == event.Schema {
 					share = 0.5
 				}
-				if a.size+int64(len(b)) < a.allowance(e.At, share) {
+				if a.size+int64(len(b)) < a.allowance(e.filedAt(), share) {
 					b = appendJSON(b, recordEvent, e)
 				}
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -31,7 +32,7 @@ func runCommand(ctx context.Context, command []string, names ...string) error {
 	}
 	out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("%s: %w: %s", strings.Join(args, " "), err, bytes.TrimSpace(out[:min(len(out), maxOutput)]))
+		return fmt.Errorf("%s: %w: %s", redact.Foreign(strings.Join(args, " ")), err, redact.Foreign(string(bytes.TrimSpace(out[:min(len(out), maxOutput)]))))
 	}
 	return nil
 }

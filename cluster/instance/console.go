@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/console"
+	"github.com/helenusdb/helenus/cql/statements"
 )
 
 var errNoCQL = errors.New("this node serves no CQL clients now: it starts, stops, or waits for nodetool enablebinary")
@@ -30,12 +31,18 @@ func newConsole(cfg *config.Config, node *cluster.Node, t *nativeTransport) *con
 		return port.admit(v)
 	}
 	if l, ok := t.options.Auth.(*logins); ok {
-		o.Superuser = func(ctx context.Context, role string, from netip.Addr) bool {
-			if !l.roles.Superuser(ctx, role) {
-				return false
-			}
+		admitted := func(ctx context.Context, role string, from netip.Addr) bool {
 			_, err := l.roles.Admit(ctx, role, from)
 			return err == nil
+		}
+		o.Superuser = func(ctx context.Context, role string, from netip.Addr) bool {
+			return l.roles.Superuser(ctx, role) && admitted(ctx, role, from)
+		}
+		o.Viewer = func(ctx context.Context, role string, from netip.Addr) statements.Viewer {
+			if role == "" || !admitted(ctx, role, from) {
+				return statements.Viewer{Role: role}
+			}
+			return l.roles.Viewer(ctx, role)
 		}
 	}
 	return console.New(o)

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -243,4 +244,41 @@ func TestConsoleShowsOwnStatements(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestRightToSeeAndCancel(t *testing.T) {
+	s := startSite(t, 1, withLogins+"authorizer: CassandraAuthorizer\nuser_defined_functions_enabled: true\nuser_defined_functions_fail_timeout: 10m\n")
+	boss, b := s.Login("cassandra"), s.openTab(nil)
+	s.Run(boss, createKeyspace, createAlice, "CREATE TABLE ks.n (p int PRIMARY KEY)",
+		"CREATE FUNCTION ks.spin (n int) CALLED ON NULL INPUT RETURNS int LANGUAGE java AS 'int x = n; for (int i = 0; i < 300000; i++) x += i; return x;'")
+	for i := range 1000 {
+		s.Run(boss, fmt.Sprintf("INSERT INTO ks.n (p) VALUES (%d)", i))
+	}
+	for _, name := range []string{"statement", "running", "cancel"} {
+		contains(t, b.call(name, arguments{}), noLogin)
+	}
+	b.login("alice")
+	contains(t, b.call("past", arguments{"from": -600_000}), `"hidden":[`)
+	slow, ended := s.Login("cassandra"), make(chan error, 1)
+	go func() {
+		_, err := slow.Query("SELECT " + strings.Repeat("max(ks.spin(p)), ", 100) + "p FROM ks.n LIMIT 4711")
+		ended <- err
+	}()
+	s.Run(boss, "GRANT SELECT ON system_views.statements TO alice")
+	var listed []string
+	harness.Await(t, "the statement runs", func() bool {
+		listed = regexp.MustCompile(`"id":"(\d+)"[^}]*FROM ks.n LIMIT \?`).FindStringSubmatch(b.call("running", nil))
+		return listed != nil
+	})
+	id := arguments{"id": listed[1]}
+	contains(t, b.call("cancel", id), "needs the permission MODIFY")
+	s.Run(boss, "REVOKE SELECT ON system_views.statements FROM alice")
+	contains(t, b.call("running", nil), "200 {}")
+	s.Run(boss, "GRANT SELECT, MODIFY ON system_views.statements TO alice")
+	contains(t, b.call("cancel", id), "200 {}")
+	contains(t, fmt.Sprint(<-ended), "cancelled")
+	top := b.call("statements", arguments{})
+	page := b.call("statement", arguments{"from": -600_000, "id": regexp.MustCompile(`"id":"(\d+)","statement":"SELECT max`).FindStringSubmatch(top)[1]})
+	contains(t, page, `"errors":1,`)
+	contains(t, page, `"code":"invalid"}`) // without the message
 }

@@ -24,7 +24,7 @@ func (r *Instance) obeyHalts(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case h := <-r.Node.Halts():
-			r.log.ErrorContext(event.Sick.Mark(), "Stopping gossip and the native transport", slog.Any("reason", h.Err))
+			r.log.ErrorContext(event.Begins(event.Service, h.Err), "Stopping gossip and the native transport", slog.Any("reason", h.Err))
 			stop, cancel := context.WithTimeout(ctx, haltTime)
 			if err := errors.Join(r.Node.Gossiper.SwitchGossip(false), r.Node.Clients.SwitchNative(stop, false)); err != nil {
 				r.log.Warn("The stop was not orderly", slog.Any("reason", err))

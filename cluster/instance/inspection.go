@@ -19,7 +19,7 @@ func newInspection(cfg *config.Config, f *Options, b *Budget, node *cluster.Node
 	l, _ := native.options.Auth.(*logins)
 	node.Inspector.Open(cluster.Inspected{
 		Version: f.Version, InMemory: f.Memory, MemoryLimit: b.limit, Spelling: config.Spelling,
-		Recovery: r.facts, BackupAge: r.backups.Age, Answer: native.insight.Answer,
+		Recovery: r.facts, BackupAge: r.backups.Age, Answer: native.insight.Answer, Errors: native.history.Errors,
 		Guards: func(facts *checkup.Facts) {
 			facts.Logins, facts.Permissions, facts.OpenPort = l != nil, cfg.Authorizer == "CassandraAuthorizer", listens && !guardsPeers(cfg)
 			facts.PlainTraffic = listens && !encryptsPeers(cfg)

@@ -278,7 +278,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	// The history gets the file system without the node's own wrappers, so that its failures never trigger disk_failure_policy.
 	r.native.insight.Open(insight.Options{
 		Node: r.Node, Statements: r.native.sessions.Statements(), History: cfg.History, FS: o.FS, Dir: o.Dir, Version: f.Version, Log: r.log,
-		Now: f.Wall,
+		Now: f.Wall, Checker: r.native.sessions.Checker, Server: r.native.server.Load, Errors: r.native.history.Errors,
 	})
 	r.monitor.watch(r.Node)
 	if cfg.AuthReplicas > 0 {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/metrics"
+	"github.com/helenusdb/helenus/cql/errorcount"
 )
 
 // These limits protect the server that answers metrics requests and health probes. They are needed because that server can have a port of
@@ -139,6 +140,9 @@ func (m *monitor) scrape(w http.ResponseWriter, r *http.Request) {
 	figures.Gauge("client_native_connections", "client_connectednativeclients", "Connections of clients.", clients)
 	figures.Counter("client_authentication_successes_total", "client_authsuccess_count", "Successful logins.", logins)
 	figures.Counter("client_authentication_failures_total", "client_authfailure_count", "Failed logins.", failed)
+	for k, n := range m.native.history.Errors() {
+		figures.Own(fmt.Sprintf("client_errors_total,code=%q", errorcount.Kind(k)), "Errors that were sent to clients.", n)
+	}
 	figures.Counter("storage_exceptions_total", "storage_exceptions_count", "Errors logged.", m.native.recent.errors.Load())
 	w.Header().Set("Content-Type", metrics.ContentType)
 	http.NewResponseController(w).SetWriteDeadline(time.Now().Add(monitorTimeout))

@@ -173,7 +173,7 @@ func (*recovery) settings() map[string]string { return nil }
 
 func (r *recovery) verbs() []admin.Handler {
 	return []admin.Handler{admin.Do(admin.NoteBackupVerb, func(_ context.Context, n admin.BackupNote) error {
-		r.noteEvent(history.Event{Kind: event.Backup, Text: "A backup was completed"})
+		r.noteEvent(history.Event{Kind: event.Backup, Subject: "backup", Text: "A backup was completed"})
 		return r.backups.Note(n)
 	})}
 }

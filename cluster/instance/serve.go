@@ -313,7 +313,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		},
 		Clock: node.Clock().Request, Cold: node.Proxy.DiskWaits().Cold, Timeouts: node.Settings.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
-		Scheduler: node.Scheduler(), RoleDropped: native.insight.RoleDropped,
+		Scheduler: node.Scheduler(), RoleDropped: native.insight.RoleDropped, Known: native.insight.Known,
 		UserFunctions: function.UserSettings(cfg.Functions), Masking: cfg.Tables.Masking, Dialect: cfg.Tables.Dialect,
 		BatchLimits: exec.BatchLimits{
 			WarnBytes: int(cfg.BatchWarnBytes), FailBytes: int(cfg.BatchFailBytes), UnloggedPartitions: cfg.UnloggedBatchPartitions,
@@ -360,7 +360,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		Prepared: func() []system.Prepared { return preparedFacts(sessions) },
 		Metrics:  func() system.Metrics { return metricFacts(sessions) },
 		Requests: native.requests, Queries: native.queries, Log: native.recent.all, Errors: native.recent.errors.Load,
-		Statements: sessions.Statements().Totals,
+		Statements: native.insight.OwnStatements,
 	}
 	if l := native.levels; l != nil {
 		facts.LogLevels, facts.SetLogLevel = l.all, l.set

@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/invariant"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -234,7 +235,7 @@ func (m *Machine) load() error {
 		}
 		// In what is left of a log, this node may still be the only voter. It would commit entries of its own where the others have theirs.
 		if at := m.life.Reached; at.Generation == m.state.Generation && at.Index > d.last() {
-			m.opts.Log.Warn("This node's folder is an older copy, or its metadata log was cut short: it catches up from the other nodes")
+			m.opts.Log.WarnContext(event.Strikes(event.Folder, nil), "This node's folder is an older copy, or its metadata log was cut short: it catches up from the other nodes")
 			if err := m.life.lose(0); err != nil {
 				return err
 			}
@@ -505,7 +506,7 @@ func versionOf(entries []*raftpb.Entry, snapshot *raftpb.Snapshot) format.Versio
 
 func (m *Machine) fail(err error) {
 	m.broken = fmt.Errorf("metadata log: %w", err)
-	m.opts.Log.Error("The metadata log failed: this node takes no part in it until it is started again", slog.Any("reason", err))
+	m.opts.Log.ErrorContext(event.Begins(event.MetadataLog, err), "The metadata log failed: this node takes no part in it until it is started again", slog.Any("reason", err))
 }
 
 // install applies a snapshot that the leader sent in place of compacted entries.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/internal/event"
 )
 
 // A node that runs from an older copy of its folder has forgotten entries that it acknowledged and votes that it gave. That would break
@@ -113,7 +114,7 @@ func (m *Machine) silent() bool { return m.roll.opening() || m.life.Relearn }
 // This method is called when the node turns out to run from an old copy of its data folder. It starts to copy the log from the peers. The
 // parameter "beat" is a time at which the node ran, but which the folder does not record. It is 0 if no such time is known.
 func (m *Machine) older(beat int64) {
-	m.opts.Log.Warn("This node's folder is an older copy: it catches up from the other nodes")
+	m.opts.Log.WarnContext(event.Strikes(event.Folder, nil), "This node's folder is an older copy: it catches up from the other nodes")
 	// A failure to save is not fatal, because after a crash the peers reveal the older copy again.
 	if err := m.life.lose(beat); err != nil {
 		m.opts.Log.Warn("Cannot note that the folder is an older copy", slog.Any("reason", err))

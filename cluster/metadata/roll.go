@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
@@ -264,7 +265,11 @@ func (r *roll) beat(run func(func() error, func(error)), done func()) {
 		if r.saving--; err == nil && beat == life.Beat {
 			life.durable = nil
 		} else if err != nil && !r.beatFailed {
-			r.m.opts.Log.Warn("Cannot note that this node runs: an older copy of its folder would not be recognized", slog.Any("reason", err))
+			e := event.Event{Kind: event.Sick, Subject: event.Folder, Cause: err.Error(), Text: "The data folder cannot be written"}
+			r.m.opts.Log.WarnContext(e.Mark(), "Cannot note that this node runs: an older copy of its folder would not be recognized", slog.Any("reason", err))
+		}
+		if err == nil && r.beatFailed {
+			event.Event{Kind: event.Well, Subject: event.Folder, Text: "The data folder can be written again"}.Note(r.m.opts.Log)
 		}
 		r.beatFailed = err != nil
 		done()

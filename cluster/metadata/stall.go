@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"sync/atomic"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/event"
 )
 
 // writeAgain is the delay before a failed write of the log is repeated.
@@ -38,7 +40,7 @@ func (m *Machine) persist(step func() error) {
 		if err == nil {
 			return
 		}
-		m.opts.Log.Error("The metadata log cannot be written: this node follows no change of the schema or the ring until it can", slog.Any("reason", err))
+		m.opts.Log.ErrorContext(event.Begins(event.MetadataLog, err), "The metadata log cannot be written: this node follows no change of the schema or the ring until it can", slog.Any("reason", err))
 		m.wait(err)
 	}
 	m.stall.steps = append(m.stall.steps, step)
@@ -67,7 +69,7 @@ func (m *Machine) persistAgain() {
 		s.steps = s.steps[1:]
 	}
 	s.reason.Store(nil)
-	m.opts.Log.Info("The metadata log is written again")
+	m.opts.Log.InfoContext(event.Ends(event.MetadataLog), "The metadata log is written again")
 	m.ready()
 }
 

@@ -1,6 +1,7 @@
 package system
 
 import (
+	"context"
 	"runtime"
 	"strconv"
 
@@ -16,7 +17,7 @@ type Activity interface {
 	Snapshots() []admin.Snapshot
 	AttachedIndexes() []AttachedIndex
 	Queries() []Query
-	Statements() []statements.Row
+	Statements(context.Context) []statements.Judged
 	Log() []LogLine
 	Access() Access
 }

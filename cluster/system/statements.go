@@ -11,7 +11,7 @@ import (
 
 // statementRows returns the rows of system_views.statements that the context's viewer may see.
 func statementRows(ctx context.Context, s Source) (rows []Row, _ error) {
-	for _, j := range statements.Judge(statements.ViewerOf(ctx).Visible(s.Statements()), s.Schema()) {
+	for _, j := range s.Statements(ctx) {
 		values := record{
 			"statement": []byte(j.Text), "keyspace_name": []byte(j.Keyspace), "role": []byte(j.Role),
 			"calls": long(j.Calls), "errors": long(j.Errors), "unprepared": long(j.Unprepared),

@@ -395,4 +395,4 @@ func BenchmarkReadLocal(b *testing.B) {
 	}
 }
 
-func (node) Statements() []statements.Row { return nil }
+func (node) Statements(context.Context) []statements.Judged { return nil }

@@ -16,8 +16,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/instance/insight"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+	"github.com/helenusdb/helenus/internal/redact"
+	"github.com/helenusdb/helenus/storage/crypt"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 func diagnoseCommand() *cobra.Command {
@@ -27,9 +31,17 @@ func diagnoseCommand() *cobra.Command {
 	f.addAccess(cmd)
 	cmd.Flags().Lookup("host").Usage = "admin endpoint of any one node, HOST[:PORT]"
 	cmd.Flags().IntVar(&profile.Seconds, "profile-seconds", 5, "length of the processor profile, or 0 for none")
+	dir := cmd.Flags().String("data-dir", "", "read the data folder of a node that does not start, and ask no node")
+	addKeyFlags(cmd)
+	for _, name := range []string{"host", "profile-seconds"} {
+		cmd.MarkFlagsMutuallyExclusive("data-dir", name)
+	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(f.hosts) != 1 {
 			return usageError{errors.New("--host takes one node, which asks the others"), cmd}
+		}
+		if *dir == "" && slices.ContainsFunc([]string{"data-dir", "key", "key-file", "config"}, cmd.Flags().Changed) {
+			return usageError{errors.New("--data-dir must name the folder to read"), cmd}
 		}
 		if err := f.readAccess(); err != nil {
 			return err
@@ -42,7 +54,12 @@ func diagnoseCommand() *cobra.Command {
 			return err
 		}
 		var d admin.Diagnosis
-		if err = nodetool.NewClient(backup.AdminAddress(f.hosts[0]), f.access).Call(ctx, admin.DiagnoseVerb.Name, profile, &d); err == nil {
+		if *dir != "" {
+			d, err = diagnoseFolder(cmd, *dir)
+		} else {
+			err = nodetool.NewClient(backup.AdminAddress(f.hosts[0]), f.access).Call(ctx, admin.DiagnoseVerb.Name, profile, &d)
+		}
+		if err == nil {
 			err = writeDiagnosis(file, d)
 		}
 		if err = errors.Join(err, file.Close()); err != nil {
@@ -55,6 +72,23 @@ func diagnoseCommand() *cobra.Command {
 		return nil
 	}
 	return cmd
+}
+
+// diagnoseFolder goes on without the keys if it cannot get them, because that may be why the node does not start.
+func diagnoseFolder(cmd *cobra.Command, dir string) (admin.Diagnosis, error) {
+	fsys, noKeys := decryptingFS(cmd)
+	if noKeys != nil {
+		fsys = crypt.Strict(vfs.OS{}, crypt.Reading())
+	}
+	dir, err := fsys.Abs(dir)
+	if err != nil {
+		return admin.Diagnosis{}, err
+	}
+	d, err := insight.DiagnoseFolder(fsys, dir, version)
+	if noKeys != nil {
+		d.Missing = append(d.Missing, "the keys: "+redact.WithoutValues(noKeys.Error()))
+	}
+	return d, err
 }
 
 // writeDiagnosis writes the files as a zip archive.

@@ -19,7 +19,7 @@ const module = "github.com/helenusdb/helenus"
 
 // importedAnywhere lists the helpers that every package may import.
 const importedAnywhere = "cql/errorcount cql/tuning internal/backoff internal/cgroup internal/dialer internal/immutable internal/invariant internal/longlock " +
-	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/sliceutil internal/wake internal/keylock internal/throttle"
+	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/redact internal/sliceutil internal/wake internal/keylock internal/throttle"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
 var allowedImports = map[string]string{
@@ -32,7 +32,7 @@ var allowedImports = map[string]string{
 
 	"cmd/helenus/internal/testserver": "cluster/instance cluster/instance/config cluster/localring cmd/helenus/internal/cqlsh cql storage/vfs",
 
-	"cmd/helenus": "cluster/instance/protections cluster cluster/admin cluster/foreign cluster/instance cluster/instance/config cluster/localring cluster/metadata " +
+	"cmd/helenus": "cluster/instance/insight cluster/instance/protections cluster cluster/admin cluster/foreign cluster/instance cluster/instance/config cluster/localring cluster/metadata " +
 		"cluster/migration cmd/helenus/fql cmd/helenus/internal/backup cmd/helenus/internal/cqlsh cmd/helenus/internal/loader " +
 		"cmd/helenus/internal/management cmd/helenus/internal/orphans cmd/helenus/internal/progressbar cmd/helenus/internal/testserver cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
 		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks internal/testutil/faults storage/format " +
@@ -69,11 +69,12 @@ var allowedImports = map[string]string{
 	"internal/cost":            "",
 	"cql/errorcount":           "cql",
 	"cql/statements":           "cql/schema cql/types",
-	"cluster/history":          "cql/statements storage/vfs storage/smallfile",
-	"cluster/instance/insight": "cluster cluster/admin cluster/history cql/schema cql/statements internal/redact storage/vfs",
+	"cluster/history":          "cql cql/statements storage/vfs storage/smallfile",
+	"cluster/instance/insight": "cluster cluster/admin cluster/history cql/schema cql/statements storage/vfs cql cql/server parser planner/impact storage/smallfile",
+	"planner/impact":           "cql/schema cql/statements cql/types parser planner",
 
 	"cluster/localring": "cluster/faultnet cluster/instance cluster/instance/config storage/vfs",
-	"cluster/instance": "internal/socket storage/commitlog cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
+	"cluster/instance": "cql/statements internal/socket storage/commitlog cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
 		"cluster/internal/seeds cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
 		"cql/certs cql/guardrail internal/latency cql/schema cql/server internal/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
@@ -234,8 +235,8 @@ var allowedImports = map[string]string{
 	"cluster/ring":            "cql cql/schema cql/token",
 
 	"planner/session": "cql/auth cql cql/audit cql/guardrail internal/latency cql/schema cql/server cql/token cql/wire parser parser/ast planner " +
-		"planner/access planner/exec planner/function storage/request internal/redact cql/statements",
-	"planner/access":               "cql cql/auth internal/latency cql/schema cql/token cql/types parser parser/ast planner planner/exec",
+		"planner/access planner/exec planner/function planner/impact storage/request cql/statements",
+	"planner/access":               "cql/statements cql cql/auth internal/latency cql/schema cql/token cql/types parser parser/ast planner planner/exec",
 	"planner/exec":                 "cql cql/guardrail internal/latency cql/schema cql/token cql/types planner planner/function storage/request storage/row",
 	"planner":                      "cql cql/auth cql/guardrail cql/schema cql/token cql/types parser/ast planner/function storage/request storage/row",
 	"planner/function":             "cql cql/schema cql/types planner/internal/java planner/internal/java/syntax",

@@ -44,6 +44,17 @@ func (k Kind) String() string { return codes[k].name }
 // Counts holds a number for each Kind.
 type Counts [Kinds]int64
 
+// ByName returns the numbers that are not 0, by the names of their codes.
+func (c Counts) ByName() map[string]int64 {
+	named := map[string]int64{}
+	for k, n := range c {
+		if n != 0 {
+			named[Kind(k).String()] = n
+		}
+	}
+	return named
+}
+
 // Counter is safe for concurrent use. The zero value has counted nothing.
 type Counter struct{ counts [Kinds]atomic.Int64 }
 

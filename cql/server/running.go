@@ -13,11 +13,12 @@ import (
 
 // Running describes a request that Request.Go has moved to another goroutine, and that is still running there.
 type Running struct {
-	ID      fair.ID
-	Task    string
-	Arrived time.Time
-	Client  netip.AddrPort
-	User    string
+	ID fair.ID
+	// Task is the opcode with the beginning of Text, which is the statement.
+	Task, Text string
+	Arrived    time.Time
+	Client     netip.AddrPort
+	User       string
 	// Waiting is true if the request waits for a turn, or for its client to read earlier answers.
 	Waiting bool
 }
@@ -40,7 +41,7 @@ func (s *Server) Running() (out []Running) {
 	s.eachWatched(func(c *Conn, w *watched) {
 		out = append(out, Running{
 			ID: w.task.Tag().ID(), Task: strings.TrimSpace(fmt.Sprintf("%v %.1000s", w.request.Opcode, w.watch.Text)), Arrived: w.request.Arrived,
-			Client: c.remote, User: c.User(), Waiting: w.waiting(),
+			Text: w.watch.Text, Client: c.remote, User: c.User(), Waiting: w.waiting(),
 		})
 	})
 	slices.SortFunc(out, func(a, b Running) int { return a.Arrived.Compare(b.Arrived) })

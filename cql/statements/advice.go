@@ -9,7 +9,6 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/types"
 )
 
 // These are the thresholds of the advice. docs/statements.md repeats them.
@@ -40,53 +39,46 @@ func (a Advice) String() string {
 // Judged is a row as operators see it: with percentiles in place of the histogram, and with advice.
 type Judged struct {
 	Row
+	// Brief is the result of Info.Short, if that differs from the text.
+	Brief  string   `json:"brief,omitempty"`
 	P50    int64    `json:"p50_micros"`
 	P95    int64    `json:"p95_micros"`
 	P99    int64    `json:"p99_micros"`
 	Advice []Advice `json:"advice,omitempty"`
 }
 
-// Judge adds percentiles and advice to rows. The advice fits the given schema, which may be newer than the figures.
-func Judge(rows []Row, snap *schema.Snapshot) []Judged {
+// Remedy says what to do about a statement that reads far more rows than it needs. It returns the fields Fix and Command of an Advice. An
+// empty fix means that no filter is to blame.
+type Remedy func(*Row) (fix, command string)
+
+// Judge adds percentiles and advice to rows.
+func Judge(rows []Row, remedy Remedy) []Judged {
 	all := make([]Judged, len(rows))
 	for i, r := range rows {
 		j := Judged{Row: r, P50: r.Times.Quantile(0.5), P95: r.Times.Quantile(0.95), P99: r.Times.Quantile(0.99)}
 		if r.Kind != "" && !schema.IsSystem(r.Keyspace) {
-			j.Advice = slices.Concat(r.filtering(snap), r.tombstones(), r.largePartition(), r.hotPartition(), r.unprepared())
+			j.Advice = slices.Concat(r.filtering(remedy), r.tombstones(), r.largePartition(), r.hotPartition(), r.unprepared())
 		}
-		j.Times, j.IndexTargets = Times{}, nil
+		if short := r.Short(); short != r.Text {
+			j.Brief = short
+		}
+		j.Times = Times{}
 		all[i] = j
 	}
 	return all
 }
 
-func (r *Row) filtering(snap *schema.Snapshot) []Advice {
+func (r *Row) filtering(remedy Remedy) []Advice {
 	kept, verb := r.RowsReturned, "return"
 	if r.Kind == Aggregate {
 		kept, verb = max(r.RowsRead-r.Discarded, 0), "use"
 	}
-	if r.Discarded == 0 && r.IndexTargets == nil || r.RowsRead < wastefulRows*max(kept, r.Calls, 1) {
+	if r.Kind == Write || r.RowsRead < wastefulRows*max(kept, r.Calls, 1) {
 		return nil
 	}
-	a := Advice{
-		Problem: "Filtering scan", Evidence: fmt.Sprintf("It read %s rows to %s %s.", humanize.Comma(r.RowsRead), verb, humanize.Comma(kept)),
-		Fix: "No further index can serve its filter. Keep the rows in a table whose key has the filtered columns.",
-	}
-	t := snap.Table(r.Keyspace, r.Table)
-	if t == nil {
-		a.Fix = "Its table has been dropped since."
-		return []Advice{a}
-	}
-	var commands []string
-	for _, target := range r.IndexTargets {
-		if !slices.ContainsFunc(t.Indexes, func(x *schema.Index) bool { return x.Options["target"] == target }) {
-			commands = append(commands, fmt.Sprintf("CREATE INDEX ON %s.%s (%s) USING 'sai';", types.QuoteIdent(t.Keyspace), types.QuoteIdent(t.Name), target))
-		}
-	}
-	if a.Command = strings.Join(commands, " "); a.Command != "" {
-		a.Fix = "An index would find those rows directly."
-	} else if r.IndexTargets != nil {
-		a.Fix = "The index that it needed has been created since."
+	a := Advice{Problem: "Filtering scan", Evidence: fmt.Sprintf("It read %s rows to %s %s.", humanize.Comma(r.RowsRead), verb, humanize.Comma(kept))}
+	if a.Fix, a.Command = remedy(r); a.Fix == "" {
+		return nil
 	}
 	return []Advice{a}
 }
@@ -120,7 +112,7 @@ func (r *Row) hotPartition() []Advice {
 	}
 	return []Advice{{
 		Problem:  "Hot partition",
-		Evidence: fmt.Sprintf("%s of %s sampled calls went to the same partition as the sample before.", humanize.Comma(r.SamePairs), humanize.Comma(r.Pairs)),
+		Evidence: fmt.Sprintf("%s of %s sampled calls went to the same partition as a random sample of the minute before.", humanize.Comma(r.SamePairs), humanize.Comma(r.Pairs)),
 		Fix:      "Spread the load over more partition keys. While it lasts, this command shows the key.",
 		Command:  fmt.Sprintf("nodetool toppartitions %s %s 3000", r.Keyspace, r.Table),
 	}}

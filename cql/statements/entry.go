@@ -2,6 +2,7 @@ package statements
 
 import (
 	"hash/maphash"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,8 +16,6 @@ const (
 	// milliseconds is always timed, so the times of a rare statement are exact.
 	SampleRate = 64
 	periodBits = 4
-	// Two samples form a pair if they are at most pairMillis apart, which is usual from about 100 calls a second.
-	pairMillis = 10 * SampleRate
 )
 
 // Entry counts the executions of one statement by one role. It is safe for concurrent use. It implements cost.Sink.
@@ -35,9 +34,8 @@ type Entry struct {
 	mu sync.Mutex // guards the rest
 	// past holds the figures up to the last call of Table.Take. The field "recent" holds those since then that have no counter above.
 	past, recent Figures
-	// lastKey is a hash of the last sampled partition key, and lastKeyAt is the time of that sample.
-	lastKey   uint64
-	lastKeyAt int64
+	keys         keySamples
+	failure      Failure
 }
 
 // These are the states of an Entry. An evicted entry had to make room. A forgotten one belongs to a dropped table or role.
@@ -69,11 +67,36 @@ func (e *Entry) successor() *Entry {
 	return e.table.insert(e.id, e.role, e.info.Load())
 }
 
-// SetIndexTargets replaces Info.IndexTargets, because a new plan may lack other indexes than the first one.
-func (e *Entry) SetIndexTargets(targets []string) {
-	info := *e.info.Load()
-	info.IndexTargets = targets
-	e.info.Store(&info)
+// Failure is an error that a statement has got. Its message may quote a value, so it is kept only in memory, and is no part of a Row.
+type Failure struct {
+	// At is in Unix milliseconds, and Code is a name from package errorcount.
+	At      int64  `json:"at"`
+	Code    string `json:"code"`
+	Message string `json:"message,omitempty"`
+}
+
+// maxMessage is the length in bytes at which the message of a Failure is cut.
+const maxMessage = 400
+
+// Failed counts an error. It keeps the message only for a statement about rows, because the others may hold a password.
+func (e *Entry) Failed(f Failure) {
+	if e.info.Load().Kind == "" {
+		f.Message = ""
+	} else if len(f.Message) > maxMessage {
+		f.Message = strings.ToValidUTF8(f.Message[:maxMessage], "") + " ..."
+	}
+	e.calledAt(f.At)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.recent.Errors++
+	e.failure = f
+}
+
+func (e *Entry) calledAt(at int64) {
+	if e.Due(at) {
+		e.period.Store(at >> periodBits)
+		e.table.stir()
+	}
 }
 
 // Called counts a call.
@@ -109,8 +132,7 @@ type Timing struct {
 	At   int64
 	Took time.Duration
 	// Calls is the number of calls for which the measurement stands.
-	Calls  int64
-	Failed bool
+	Calls int64
 	// Key is the result of HashKey for the call's partition key, or 0 if that was not sampled.
 	Key uint64
 }
@@ -122,26 +144,14 @@ func HashKey(key []byte) uint64 { return maphash.Bytes(keySeed, key) }
 
 // Time records a measurement.
 func (e *Entry) Time(t Timing) {
-	if e.Due(t.At) {
-		e.period.Store(t.At >> periodBits)
-		e.table.stir()
-	}
+	e.calledAt(t.At)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	f := &e.recent
 	f.Micros += t.Took.Nanoseconds() * t.Calls / 1000
-	if f.Times.add(bucketOf(t.Took), t.Calls); t.Failed {
-		f.Errors++
+	if f.Times.add(bucketOf(t.Took), t.Calls); t.Key != 0 {
+		e.keys.add(uint32(t.Key), t.At, f)
 	}
-	if t.Key == 0 {
-		return
-	}
-	if t.At-e.lastKeyAt <= pairMillis {
-		if f.Pairs++; t.Key == e.lastKey {
-			f.SamePairs++
-		}
-	}
-	e.lastKey, e.lastKeyAt = t.Key, t.At
 }
 
 // recentLocked returns the figures since the last call of Table.Take. They are valid while e.mu is held.
@@ -153,10 +163,10 @@ func (e *Entry) recentLocked() Figures {
 	return f
 }
 
-// weight returns the rank of all the entry's executions.
+// weight returns the rank of all the entry's executions. Having failed counts like a second of work.
 func (e *Entry) weight() int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	recent := e.recentLocked()
-	return recent.weight() + e.past.weight()
+	return recent.weight() + e.past.weight() + min(recent.Errors+e.past.Errors, 1)*time.Second.Microseconds()
 }

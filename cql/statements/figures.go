@@ -17,8 +17,8 @@ type Info struct {
 	// Role is "" for a client without a login.
 	Role string `json:"role,omitempty"`
 	Kind Kind   `json:"kind,omitempty"`
-	// IndexTargets names the indexes that would serve the statement's filters.
-	IndexTargets []string `json:"index_targets,omitempty"`
+	// LastError is the name of the code of the statement's last error, or "".
+	LastError string `json:"last_error,omitempty"`
 }
 
 // Kind says what a statement does with rows. It is empty for a statement that neither reads nor writes any.
@@ -44,7 +44,7 @@ type Figures struct {
 	Discarded  int64 `json:"rows_discarded"`
 	Tombstones int64 `json:"tombstones_read"`
 	DiskReads  int64 `json:"disk_reads"`
-	// Pairs counts the pairs of sampled calls that followed each other closely. SamePairs counts those that went to the same partition.
+	// Pairs counts the sampled calls that were compared with an earlier sample. SamePairs counts those that went to the same partition.
 	Pairs     int64 `json:"sampled_pairs"`
 	SamePairs int64 `json:"same_partition_pairs"`
 	// PartitionMiB is the size of the largest partition that was read, or 0 if none was very large.
@@ -106,18 +106,58 @@ func (t *Times) Merge(o Times) {
 
 // Quantile returns the quantile q in microseconds, rounded up to the end of its bucket. It returns 0 if the histogram is empty.
 func (t *Times) Quantile(q float64) int64 {
+	bucket := t.bucketAt(q)
+	if bucket < 0 {
+		return 0
+	}
+	shift := max(bucket/4-1, 0)
+	return int64(bucket-4*shift+1) << shift
+}
+
+// bucketAt returns the bucket that holds the quantile q, or -1 if the histogram is empty.
+func (t *Times) bucketAt(q float64) int {
 	var total int64
 	for _, n := range t.Counts {
 		total += n
 	}
-	left := max(int64(math.Ceil(q*float64(total))), 1)
+	left := rank(q, total)
 	for i, n := range t.Counts {
 		if left -= n; left <= 0 {
-			shift := max((t.First+i)/4-1, 0)
-			return int64(t.First+i-4*shift+1) << shift
+			return t.First + i
 		}
 	}
-	return 0
+	return -1
+}
+
+// rank returns the position of the quantile q among so many sorted values, counted from 1.
+func rank(q float64, values int64) int64 { return max(int64(math.Ceil(q*float64(values))), 1) }
+
+// sketched lists the quantiles that a Sketch keeps.
+var sketched = [...]float64{0.2, 0.5, 0.8, 0.95, 0.99}
+
+// Sketch is a histogram that is reduced to the buckets of five quantiles. The percentiles that operators see are among them.
+type Sketch [len(sketched)]byte
+
+// Sketch reduces the histogram. An empty histogram gives buckets that do not exist.
+func (t *Times) Sketch() (s Sketch) {
+	for i, q := range sketched {
+		s[i] = byte(t.bucketAt(q))
+	}
+	return s
+}
+
+// Times returns a histogram of so many calls that has the sketch's quantiles. Each call counts for the nearest of them.
+func (s Sketch) Times(calls int64) (t Times) {
+	var done int64
+	for i, bucket := range s {
+		end := calls
+		if i+1 < len(s) {
+			end = min(rank((sketched[i]+sketched[i+1])/2, calls), rank(sketched[i+1], calls)-1)
+		}
+		t.add(int(bucket), end-done)
+		done = end
+	}
+	return t
 }
 
 // Row is a statement with its figures.
@@ -140,41 +180,55 @@ func (s Sum) Add(rows ...Row) {
 		if s[r.ID] == nil {
 			s[r.ID] = &Row{ID: r.ID}
 		}
+		lastError := cmp.Or(r.LastError, s[r.ID].LastError)
 		s[r.ID].Info = r.Info
+		s[r.ID].LastError = lastError
 		s[r.ID].Add(&r.Figures)
 	}
 	if len(s) > 2*Capacity {
-		kept := s.Top(Capacity)
+		kept := s.Top(Capacity, MaxFailing)
 		clear(s)
 		s.Add(kept...)
 	}
 }
 
 // Top returns the result of the function Top for the sums.
-func (s Sum) Top(n int) []Row {
+func (s Sum) Top(n, failing int) []Row {
 	rows := make([]Row, 0, len(s))
 	for _, r := range s {
 		rows = append(rows, *r)
 	}
-	return Top(rows, n)
+	return Top(rows, n, failing)
 }
 
 // weight ranks statements by their cost. Replicas read side by side, so the time alone would understate the cost of a scan.
 func (f *Figures) weight() int64 { return f.Micros + f.Calls + (f.RowsRead+f.Tombstones)/4 }
 
-// Top returns the n costliest rows, costliest first, and then one row that sums up all others if there are any.
-func Top(rows []Row, n int) []Row {
-	rows = slices.Clone(rows)
+// MaxFailing is the number of statements that a list keeps only because they have failed.
+const MaxFailing = 192
+
+// Top returns the n costliest rows, costliest first. Of the other rows, up to "failing" follow that have errors, those with the most errors
+// first. A last row sums up the rest, if there is any.
+func Top(rows []Row, n, failing int) []Row {
+	other := Row{Info: Info{Text: otherText}}
+	rows = slices.DeleteFunc(slices.Clone(rows), func(r Row) bool {
+		if r.ID == 0 {
+			other.Add(&r.Figures)
+		}
+		return r.ID == 0
+	})
 	slices.SortFunc(rows, func(a, b Row) int { return cmp.Or(cmp.Compare(b.weight(), a.weight()), cmp.Compare(a.ID, b.ID)) })
-	top, other := make([]Row, 0, min(len(rows), n+1)), Row{Info: Info{Text: otherText}}
-	for i := range rows {
-		if len(top) < n && rows[i].ID != 0 {
-			top = append(top, rows[i])
+	n = min(n, len(rows))
+	top, rest := slices.Clone(rows[:n]), rows[n:]
+	slices.SortStableFunc(rest, func(a, b Row) int { return cmp.Compare(b.Errors, a.Errors) })
+	for i := range rest {
+		if i < failing && rest[i].Errors > 0 {
+			top = append(top, rest[i])
 		} else {
-			other.Add(&rows[i].Figures)
+			other.Add(&rest[i].Figures)
 		}
 	}
-	if other.weight() > 0 {
+	if other.weight() > 0 || other.Errors > 0 {
 		top = append(top, other)
 	}
 	return top

@@ -11,8 +11,10 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+	"strings"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/percore"
 	"github.com/helenusdb/helenus/internal/wake"
 )
@@ -43,6 +45,9 @@ type Table struct {
 	entries map[ID]*Entry
 	// gone and goneRecently sum up the removed entries: all their figures, and those that Take has not returned yet.
 	gone, goneRecently Figures
+	// earlier holds statements from before the node's start at earlierAt, in Unix milliseconds.
+	earlier   []Info
+	earlierAt int64
 }
 
 // NewTable returns an empty table.
@@ -121,11 +126,52 @@ func (t *Table) removeLocked(e *Entry, state uint32) {
 func (t *Table) Forget(selects func(*Info) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.earlier = slices.DeleteFunc(t.earlier, func(in Info) bool { return selects(&in) })
 	for id, e := range t.entries {
 		if id != 0 && selects(e.info.Load()) {
 			t.removeLocked(e, forgotten)
 		}
 	}
+}
+
+// Remember adds statements that ran before the node's start to those that Known returns. The time is in Unix milliseconds.
+func (t *Table) Remember(earlier []Info, now int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.earlier, t.earlierAt = earlier[:min(len(earlier), Capacity)], now
+}
+
+// Known returns the statements about rows that were called since a time in Unix milliseconds, and that may use a keyspace.
+func (t *Table) Known(keyspace string, since int64) (known []Info) {
+	defer t.mu.RLock().RUnlock()
+	add := func(in *Info, called int64) {
+		// A batch has only one of its keyspaces in its Info.
+		if called >= since && in.Kind != "" && (in.Keyspace == keyspace || strings.Contains(in.Text, types.QuoteIdent(keyspace)+".")) {
+			known = append(known, *in)
+		}
+	}
+	for _, e := range t.entries {
+		add(e.info.Load(), cmp.Or(e.period.Load()<<periodBits, since)) // the first call may still be running
+	}
+	for i := range t.earlier {
+		add(&t.earlier[i], t.earlierAt)
+	}
+	return known
+}
+
+// LastFailure returns the last error of the statement with the given Row.ID, as far as the viewer may see it, or the zero value.
+func (t *Table) LastFailure(id ID, v Viewer) (f Failure) {
+	defer t.mu.RLock().RUnlock()
+	e := t.entries[id]
+	if e == nil || !v.Sees(e.info.Load().Role) {
+		return f
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if f = e.failure; !v.Values && (v.Role == "" || v.Role != e.info.Load().Role) {
+		f.Message = ""
+	}
+	return f
 }
 
 // Totals returns the figures since the node's start, in no order.
@@ -144,6 +190,9 @@ func (t *Table) rows(withPast, take bool) (rows []Row) {
 		r := Row{ID: id, Info: *e.info.Load()}
 		e.mu.Lock()
 		recent := e.recentLocked()
+		if withPast || recent.Errors > 0 {
+			r.LastError = e.failure.Code
+		}
 		if r.Add(&recent); withPast {
 			r.Add(&e.past)
 		} else if take {

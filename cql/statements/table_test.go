@@ -29,12 +29,12 @@ func TestFloodKeepsTheCostly(t *testing.T) {
 	running.Count(cost.Rows, 7)
 	call(running, now, time.Minute)
 	rows := table.Totals()
-	top := Top(rows, 2)
+	top := Top(rows, 2, 0)
 	if len(rows) > Capacity+1 || top[0].Text != "running" || top[0].RowsRead != 7 || top[1].Text != "costly" || top[2].Calls != flood+1 {
 		t.Errorf("%d rows: %+v", len(rows), top)
 	}
-	if taken.Add(table.Take()...); taken.Top(0)[0].Calls != flood+3 || len(table.Recent()) > 0 {
-		t.Errorf("the intervals have %+v, and %d rows are left", taken.Top(0), len(table.Recent()))
+	if taken.Add(table.Take()...); taken.Top(0, 0)[0].Calls != flood+3 || len(table.Recent()) > 0 {
+		t.Errorf("the intervals have %+v, and %d rows are left", taken.Top(0, 0), len(table.Recent()))
 	}
 }
 

@@ -7,14 +7,21 @@ import (
 
 // Viewer is somebody who looks at the statistics. The zero value sees nothing.
 type Viewer struct {
-	// All is true for a superuser, and for everybody on a node without logins. Otherwise the viewer sees the statements of Role.
+	// All is true if the viewer may see all activity. Otherwise the viewer sees the statements of Role.
 	All  bool   `json:"all,omitempty"`
 	Role string `json:"role,omitempty"`
+	// Values is true if the viewer may see the messages of other roles' errors, which can quote values.
+	Values bool `json:"values,omitempty"`
+	// Cancels is true if the viewer may cancel the statements of other roles.
+	Cancels bool `json:"cancels,omitempty"`
 }
+
+// Sees reports whether the viewer may see the statements of a role.
+func (v Viewer) Sees(role string) bool { return v.All || v.Role != "" && v.Role == role }
 
 // Visible removes the rows that the viewer must not see.
 func (v Viewer) Visible(rows []Row) []Row {
-	return slices.DeleteFunc(rows, func(r Row) bool { return !v.All && (v.Role == "" || r.Role != v.Role) })
+	return slices.DeleteFunc(rows, func(r Row) bool { return !v.Sees(r.Role) })
 }
 
 type viewerKey struct{}

@@ -169,6 +169,16 @@ tests:
         exp_alerts: [{exp_labels: {instance: bad, severity: warning}, exp_annotations: {summary: "Unfinished transactions pile up."}}]
   - interval: 1m
     input_series:
+      - {series: 'helenus_client_errors_total{instance="bad",code="invalid"}', values: '0+60x300'}
+      - {series: 'helenus_client_errors_total{instance="good",code="unprepared"}', values: '0+60x300'}
+      - {series: 'helenus_client_errors_total{instance="good",code="syntax_error"}', values: '0x3 1x300'}
+    alert_rule_test:
+      - {alertname: HelenusClientErrors, eval_time: 4m}
+      - alertname: HelenusClientErrors
+        eval_time: 10m
+        exp_alerts: [{exp_labels: {instance: bad, code: invalid, severity: warning}, exp_annotations: {summary: "Clients keep getting errors. See nodetool topqueries."}}]
+  - interval: 1m
+    input_series:
       - {series: 'cassandra_client_request_timeouts_total{instance="bad"}', values: '0+1x300'}
       - {series: 'cassandra_client_request_timeouts_total{instance="good"}', values: '7x300'}
     alert_rule_test:

@@ -134,8 +134,12 @@ var masks = [][2]string{
 	{`Tracing session: \S+\n\n activity +\| timestamp +\| source +\| source_elapsed \| client\n[-+]+\n +Execute CQL3 query \|.*\n(?:.+\n)*? +Request complete \|.*\n`, "TRACE\n"},
 }
 
+// breakWarnings matches the warnings about the statements that a schema change breaks, which only Helenus gives.
+var breakWarnings = regexp.MustCompile(`\nWarnings :\n(This change breaks .*\n\n)+`)
+
 // difference shows the first lines that differ.
 func difference(got, want string) error {
+	got, want = breakWarnings.ReplaceAllString(got, ""), breakWarnings.ReplaceAllString(want, "")
 	g, w := strings.SplitAfter(got, "\n"), strings.SplitAfter(want, "\n")
 	for i := range max(len(g), len(w)) {
 		if i == len(g) || i == len(w) || g[i] != w[i] {

@@ -457,7 +457,9 @@ func warnings(f frame, rd *reader) []string {
 	}
 	if f.flags&0x08 != 0 {
 		for _, w := range rd.stringList() {
-			out = append(out, "warning "+strings.ReplaceAll(w, "\n", `\n`))
+			if !strings.HasPrefix(w, "This change breaks ") { // only Helenus gives this warning
+				out = append(out, "warning "+strings.ReplaceAll(w, "\n", `\n`))
+			}
 		}
 	}
 	if f.flags&0x04 != 0 {

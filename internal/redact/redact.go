@@ -5,7 +5,10 @@ package redact
 import (
 	"context"
 	"log/slog"
+	"regexp"
 	"slices"
+	"strings"
+	"sync"
 )
 
 type insteadKey struct{}
@@ -59,4 +62,22 @@ func (h hider) WithAttrs(attrs []slog.Attr) slog.Handler {
 // WithGroup implements slog.Handler.
 func (h hider) WithGroup(name string) slog.Handler {
 	return hider{h.Handler.WithGroup(name), h.hiding, h.note}
+}
+
+// Foreign prepares the text of another program for an error message. That text may hold a token, so the operator may see it, but it must
+// never be exported. Foreign puts it in quotes, which makes WithoutValues remove it, even after the error has crossed the network as a text.
+func Foreign(text string) string { return `"` + text + `"` }
+
+// Hidden stands for a text that was removed.
+const Hidden = "(hidden)"
+
+// valuePattern matches everything from the first opening quote on, a blob, and a URL, which may hold a login.
+var valuePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)(\B'|").*|\b0x[0-9a-fA-F]+|\w+://[^\s"]+`) })
+
+// WithoutValues removes the texts of other programs, and what looks like a value, from a message that may leave the operator's hands.
+func WithoutValues(text string) string {
+	if !strings.ContainsAny(text, `'"`) && !strings.Contains(text, "0x") && !strings.Contains(text, "://") {
+		return text
+	}
+	return valuePattern().ReplaceAllString(text, Hidden)
 }

@@ -19,3 +19,9 @@ func TestHide(t *testing.T) {
 		}
 	}
 }
+
+func TestForeignTextIsRemoved(t *testing.T) {
+	if got := WithoutValues("getkey: exit status 1: " + Foreign("\" done\n+ TOKEN=zqx")); got != "getkey: exit status 1: "+Hidden {
+		t.Error(got)
+	}
+}

@@ -424,6 +424,9 @@ type DropView struct {
 	IfExists bool
 }
 
+// ExplainChange is EXPLAIN before CREATE, ALTER or DROP.
+type ExplainChange struct{ Change Statement }
+
 // Truncate is TRUNCATE.
 type Truncate struct {
 	Table   Name
@@ -508,6 +511,7 @@ func (*DropTable) statement()      {}
 func (*CreateView) statement()     {}
 func (*AlterView) statement()      {}
 func (*DropView) statement()       {}
+func (*ExplainChange) statement()  {}
 func (*Truncate) statement()       {}
 func (*CreateType) statement()     {}
 func (*AlterUserType) statement()  {}

@@ -573,3 +573,6 @@ func (s *Describe) String() string {
 
 // sortedOptions returns the sorted keys of an index's options.
 func sortedOptions(options map[string]string) []string { return slices.Sorted(maps.Keys(options)) }
+
+// String implements Statement.
+func (s *ExplainChange) String() string { return "EXPLAIN " + s.Change.String() }

@@ -139,7 +139,7 @@ func (c *call) exists(r auth.Resource) (bool, error) {
 	case r.Role() != "":
 		return c.hasRole(c.ctx, r.Role())
 	case r.Table() != "":
-		return snap.Table(ks, r.Table()) != nil, nil
+		return snap.Table(ks, r.Table()) != nil || r == activity, nil
 	case ks != "":
 		return snap.Keyspaces.At(ks) != nil, nil
 	}

@@ -97,8 +97,7 @@ func (k *call) finish(err error) {
 		if l := k.h.recording.Load().Audit; l != nil {
 			k.auditFailure(l, err)
 		}
-		k.countFailure(err)
-		k.r.Error(err)
+		k.r.ErrorOf(k.countFailedCall(err), err)
 	}
 	k.endTrace()
 	k.drop()

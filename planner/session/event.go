@@ -30,6 +30,9 @@ func eventOf(st ast.Statement, plan *planner.Plan, keyspace string) audit.Event 
 		return audit.Event{Category: audit.Transaction, Type: "TRANSACTION"}
 	case *ast.Use:
 		return on(audit.Other, "USE_KEYSPACE", ast.Name{Keyspace: st.Keyspace})
+	case *ast.ExplainChange:
+		_, name := schemaType(st.Change)
+		return on(audit.Other, "EXPLAIN", name)
 	case *ast.Describe:
 		return audit.Event{Category: audit.Other, Type: "DESCRIBE"}
 	}

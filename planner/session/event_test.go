@@ -24,7 +24,7 @@ func TestEveryStatement(t *testing.T) {
 			"BEGIN BATCH DELETE FROM k.t WHERE a = 1 APPLY BATCH", "TRUNCATE k.t", "CREATE KEYSPACE n" + one, "ALTER KEYSPACE k" + one,
 			"DROP KEYSPACE k", "CREATE TABLE k.n (a int PRIMARY KEY)", "ALTER TABLE k.t ADD c int", "DROP TABLE k.t", "CREATE TYPE k.n (a int)",
 			"ALTER TYPE k.u ADD b int", "DROP TYPE k.u", "CREATE INDEX ON k.t (b)", "DROP INDEX k.i", "CREATE MATERIALIZED VIEW k.n" + view,
-			"ALTER MATERIALIZED VIEW k.v WITH comment = ''", "DROP MATERIALIZED VIEW k.v",
+			"ALTER MATERIALIZED VIEW k.v WITH comment = ''", "DROP MATERIALIZED VIEW k.v", "EXPLAIN DROP INDEX k.i",
 			"BEGIN TRANSACTION SELECT * FROM k.x WHERE a = 1; COMMIT TRANSACTION",
 		},
 		false: { // open to each role, or decided by package access

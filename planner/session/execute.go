@@ -138,6 +138,8 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 		if err := k.h.o.Backend.Truncate(ctx, body.Table); err != nil {
 			return err
 		}
+		name := body.Table.Keyspace + "." + body.Table.Name
+		k.noteChange(name, "The table "+name+" was truncated")
 		k.void()
 		return nil
 	case *planner.AccessPlan:
@@ -168,29 +170,6 @@ func (k *call) result(res exec.Result, err error) error {
 		return nil
 	}
 	k.reply(k.out.rows.Finish(res.PagingState))
-	return nil
-}
-
-// schemaChange executes DDL. Schema events are sent before the answer.
-func (k *call) schemaChange(ctx context.Context, p *planner.SchemaPlan) error {
-	res, err := k.h.o.Backend.ApplySchema(ctx, p.Guarded(k.env.Guard))
-	k.sendViolations()
-	if err == nil {
-		err = k.h.o.Access.SchemaChanged(ctx, k.c.c.User(), &res)
-	}
-	for _, w := range res.Warnings {
-		k.r.AddWarning(w)
-	}
-	switch {
-	case err != nil:
-		return err
-	case res.NoOp:
-		k.void()
-		return nil
-	}
-	a := res.Answer
-	e := wire.Event{Type: wire.SchemaChange, Change: a.Change, Target: a.Target, Keyspace: a.Keyspace, Name: a.Name, ArgTypes: a.Args}
-	k.reply(wire.AppendSchemaChange(k.r.Begin(), k.r.Version, &e))
 	return nil
 }
 

@@ -21,20 +21,13 @@ func (k *call) findEntry(st *statement) *statements.Entry {
 	text := cmp.Or(st.text, k.queried)
 	id := k.outlineID(st, text)
 	e := k.h.statistics.Find(id, k.c.role)
-	fresh := e == nil
-	if fresh {
+	if e == nil {
 		info := k.infoOf(st)
 		info.Text = string(k.outline(st, text))
 		e = k.h.statistics.Enter(id, k.c.role, &info)
 	}
 	if st != unplanned && !st.entry.Load().Listed() {
 		st.entry.Store(e)
-		fresh = true
-	}
-	if p, ok := st.plan.Body.(*planner.SelectPlan); ok && fresh {
-		if targets := p.IndexTargets(); targets != nil {
-			e.SetIndexTargets(targets)
-		}
 	}
 	return e
 }
@@ -69,20 +62,27 @@ func (k *call) infoOf(st *statement) statements.Info {
 // its kind, because such statements seldom repeat, and may hold secrets.
 func (k *call) outline(st *statement, text string) []byte {
 	if k.infoOf(st).Kind == "" {
-		k.key = append(k.key[:0], cmp.Or(strings.ReplaceAll(st.event.Type, "_", " "), "OTHER")...)
+		k.key = append(k.key[:0], st.verb()...)
 	} else {
 		k.key = parser.Outline(k.key, text)
 	}
 	return k.key
 }
 
+// verb returns the kind of the statement in words, such as DROP INDEX.
+func (s *statement) verb() string { return cmp.Or(strings.ReplaceAll(s.event.Type, "_", " "), "OTHER") }
+
 // outlineID returns a hash of the statement's outline and keyspace, which the statement remembers.
 func (k *call) outlineID(st *statement, text string) statements.ID {
 	if st.outline.Load() == 0 {
-		k.key = append(append(k.outline(st, text), 0), k.infoOf(st).Keyspace...)
-		st.outline.Store(uint64(statements.Hash(k.key)))
+		st.outline.Store(uint64(hashOutline(k.outline(st, text), k.infoOf(st).Keyspace)))
 	}
 	return statements.ID(st.outline.Load())
+}
+
+// hashOutline returns the hash of an outline and the keyspace of its table. It may overwrite the spare capacity of the outline.
+func hashOutline(outline []byte, keyspace string) statements.ID {
+	return statements.Hash(append(append(outline, 0), keyspace...))
 }
 
 // batchOutlines is the number of different statements by which batches are told apart.

@@ -33,6 +33,7 @@ import (
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/planner/function"
+	"github.com/helenusdb/helenus/planner/impact"
 )
 
 // Options configure a Handler. Backend and Partitioner are required.
@@ -81,6 +82,8 @@ type Options struct {
 	// SlowQuery is the threshold for logging a slow SELECT to Options.Log. The value 0 turns this logging off.
 	SlowQuery time.Duration
 	Log       *slog.Logger
+	// Known, unless nil, asks all nodes for the statements that clients have run lately in a keyspace.
+	Known func(ctx context.Context, keyspace string, patience time.Duration) impact.Known
 	// RoleDropped, unless nil, is called after DROP ROLE.
 	RoleDropped func(ctx context.Context, name string)
 }

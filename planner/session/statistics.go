@@ -4,11 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/statements"
-	"github.com/helenusdb/helenus/cql/wire"
-	"github.com/helenusdb/helenus/parser/ast"
-	"github.com/helenusdb/helenus/planner"
 )
 
 // alwaysTimed is the duration from which a read is recorded even if it is not sampled.
@@ -59,35 +55,10 @@ func (k *call) count(failed bool) {
 	if c.took == 0 {
 		c.took = time.Since(k.r.Arrived)
 	}
-	e.Time(statements.Timing{At: k.env.NowMillis, Took: c.took, Calls: calls, Failed: failed, Key: c.key})
-}
-
-// countFailure counts a request that has failed. A request that the driver repeats after preparing its statement again does not count.
-func (k *call) countFailure(err error) {
-	if k.counting.entry == nil {
-		if e, _ := wire.AsError(err); e.Code == cql.CodeUnprepared || k.r.Opcode == wire.OpPrepare {
-			return
-		}
-		st := k.st
-		if st == nil {
-			st = unplanned
-		}
-		k.options(&wire.QueryParams{})
-		k.countAs(k.findEntry(st), k.r.Opcode == wire.OpExecute)
-	}
-	k.count(true)
+	e.Time(statements.Timing{At: k.env.NowMillis, Took: c.took, Calls: calls, Key: c.key})
 }
 
 // withViewer returns the context for a read of system_views.statements.
 func (k *call) withViewer(ctx context.Context) context.Context {
-	return statements.WithViewer(ctx, statements.Viewer{All: k.c.user == "" || k.Exempt(), Role: k.c.user})
-}
-
-// runAccess executes a statement about roles or permissions.
-func (k *call) runAccess(ctx context.Context, p *planner.AccessPlan) error {
-	res, err := k.h.o.Access.Run(ctx, k.c.c.User(), p, &k.out)
-	if role, ok := p.Statement.(*ast.Role); ok && err == nil && role.Verb == ast.Drop && k.h.o.RoleDropped != nil {
-		k.h.o.RoleDropped(ctx, role.Name)
-	}
-	return k.result(res, err)
+	return statements.WithViewer(ctx, k.h.o.Access.Viewer(ctx, k.c.user))
 }

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -160,13 +161,13 @@ const damagedDir = "damaged"
 // an index is logged but not kept, because the index is built again.
 func (f *Folder) SetAside(d sstable.Descriptor, follows string) error {
 	if f.OfIndex {
-		f.root.Background.Log.Error("An SSTable of an index is damaged. The index is built again", slog.String("sstable", path.Join(f.Dir, d.String())))
+		f.root.Background.Log.ErrorContext(event.Strikes(event.Indexes, nil), "An SSTable of an index is damaged. The index is built again", slog.String("sstable", path.Join(f.Dir, d.String())))
 		return nil
 	}
 	if err := f.linkInto(damagedDir, d); err != nil {
 		return err
 	}
-	f.root.Background.Log.Error("A damaged SSTable is set aside. "+follows, slog.String("sstable", d.String()), slog.String("folder", path.Join(f.Dir, damagedDir)))
+	f.root.Background.Log.ErrorContext(event.Strikes(event.SSTables, nil), "A damaged SSTable is set aside. "+follows, slog.String("sstable", d.String()), slog.String("folder", path.Join(f.Dir, damagedDir)))
 	return nil
 }
 

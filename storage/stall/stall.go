@@ -142,9 +142,12 @@ func (w *Watch) check() {
 	}
 	// The log comes last, because it may be on the stalled disk.
 	if now.Fault != "" && old.Fault == "" {
-		w.log.WarnContext(event.Sick.Mark(), "This node is sick: "+now.Fault)
+		w.log.WarnContext(event.Event{Kind: event.Sick, Subject: event.Disk, Cause: now.Fault, Text: "This node is sick"}.Mark(), "This node is sick: "+now.Fault)
 	} else if now.Fault == "" && old.Fault != "" {
-		w.log.InfoContext(event.Well.Mark(), "The disk of this node is quick again")
+		w.mu.Lock()
+		ended := event.Event{Kind: event.Well, Subject: event.Disk, Ago: w.hold}
+		w.mu.Unlock()
+		w.log.InfoContext(ended.Mark(), "The disk of this node is quick again")
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/internal/background"
 )
@@ -99,7 +100,7 @@ func (q *flushQueue) recordFailure(st *Store, err error) {
 	next.delay = next.pauses.Next()
 	if now.Sub(next.told) >= background.TellAgain {
 		next.told = now
-		q.bg.Log.Error("A flush failed. The memtable is kept, and the flush is retried until it succeeds", slog.String("error", err.Error()),
+		q.bg.Log.ErrorContext(event.Strikes(event.Flushes, err), "A flush failed. The memtable is kept, and the flush is retried until it succeeds", slog.String("error", err.Error()),
 			slog.Int64("memory_bytes", st.Current().Held()), slog.Int("tries", next.tries))
 	}
 	st.flushFailure.Store(next)

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -62,7 +63,7 @@ func (f *File) HoldIndexes() *attached.File {
 func (f *File) forsakeIndexes(err error) {
 	if err != nil {
 		f.indexes.set(nil)
-		f.store.set.bg.Log.Warn("The index file of an SSTable is built again", slog.Any("reason", err))
+		f.store.set.bg.Log.WarnContext(event.Strikes(event.Indexes, err), "The index file of an SSTable is built again", slog.Any("reason", err))
 	}
 }
 

@@ -27,6 +27,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/instance/insight"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/statements"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/planner/session"
 )
@@ -59,6 +60,8 @@ type Options struct {
 	// Superuser reports whether a role is a superuser that may connect from the given address. It is nil if the node does not require
 	// logins.
 	Superuser func(ctx context.Context, role string, from netip.Addr) bool
+	// Viewer says what a role may see of the activity. It is nil if Superuser is.
+	Viewer    func(ctx context.Context, role string, from netip.Addr) statements.Viewer
 	SlowReads func() []session.SlowRead
 	// Migration returns this node's progress in a live migration.
 	Migration func() admin.MigrationProgress
@@ -103,7 +106,13 @@ func (k *call) answer(ctx context.Context, name string) (any, error) {
 	case "past":
 		return with(ctx, k.body, k.past)
 	case "statements":
-		return with(ctx, k.body, k.statements)
+		return asViewer(ctx, k, k.opts.Insight.TopQueries)
+	case "statement":
+		return asViewer(ctx, k, k.opts.Insight.Statement)
+	case "running":
+		return asViewer(ctx, k, k.opts.Insight.Running)
+	case "cancel":
+		return k.cancel(ctx)
 	case "checkup":
 		return k.checkup(ctx)
 	case "sizes":

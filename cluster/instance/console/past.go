@@ -8,28 +8,37 @@ import (
 	"github.com/helenusdb/helenus/cql/statements"
 )
 
-// viewer says whose statements the caller may see. With an error, that is nobody's.
+// viewer says whose statements the caller may see. With an error, that is nobody's. Values need a session even without logins.
 func (k *call) viewer(ctx context.Context) (statements.Viewer, error) {
-	if k.opts.Superuser == nil {
-		return statements.Viewer{All: true}, nil
-	}
 	l, err := k.session()
+	if k.opts.Viewer == nil {
+		return statements.Viewer{All: true, Values: err == nil, Cancels: true}, nil
+	}
 	if err != nil {
 		return statements.Viewer{}, err
 	}
-	return statements.Viewer{All: k.isSuperuser(ctx, l), Role: l.role}, nil
+	return k.opts.Viewer(ctx, l.role, l.from), nil
 }
 
-// past returns the history for the plots. Like the vitals it needs no login, but only a superuser gets the events that are not about health.
+// past returns the history for the plots. Like the vitals it needs no login, except for the events that are not about health.
 func (k *call) past(ctx context.Context, a admin.QuerySelection) (insight.Past, error) {
 	v, _ := k.viewer(ctx)
 	return k.opts.Insight.Past(ctx, a, v), nil
 }
 
-func (k *call) statements(ctx context.Context, a admin.QuerySelection) (admin.TopQueries, error) {
+// asViewer answers a call whose result depends on whose statements the caller may see.
+func asViewer[A, R any](ctx context.Context, k *call, f func(context.Context, A, statements.Viewer) (R, error)) (any, error) {
 	v, err := k.viewer(ctx)
 	if err != nil {
-		return admin.TopQueries{}, err
+		return nil, err
 	}
-	return k.opts.Insight.TopQueries(ctx, a, v)
+	return with(ctx, k.body, func(ctx context.Context, a A) (R, error) { return f(ctx, a, v) })
+}
+
+// cancel cancels a running statement. It needs a session even without logins, as everything does that changes something.
+func (k *call) cancel(ctx context.Context) (any, error) {
+	if _, err := k.session(); err != nil {
+		return nil, err
+	}
+	return asViewer(ctx, k, k.opts.Insight.Cancel)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/history"
@@ -12,6 +13,9 @@ import (
 
 // plotPoints is the most points that a plot of the console gets.
 const plotPoints = 360
+
+// listedFailing is the most statements in admin.TopQueries.Failing.
+const listedFailing = 10
 
 // Past is the history of all nodes for a range of time, without statements. Its times are in Unix milliseconds.
 type Past struct {
@@ -66,21 +70,37 @@ func (s *Service) TopQueries(ctx context.Context, a admin.QuerySelection, v stat
 		q = question{History: new(s.queryOf(a, v, 0))}
 		q.History.Statements = statements.Capacity
 	}
-	sum, reports := statements.Sum{}, s.reports(ctx, q)
+	sum, missing := sumUp(s.ownersReports(ctx, q))
+	n := min(cmp.Or(a.Top, len(sum)), len(sum))
+	top.Statements, top.Missing, top.OnlyOwn = s.judge(ctx, sum.Top(n, 0), v), missing, !v.All
+	if all := sum.Top(n, listedFailing); len(all) > n {
+		top.Failing = s.judge(ctx, slices.DeleteFunc(all[n:], func(r statements.Row) bool { return r.ID == 0 }), v)
+	}
+	return top, nil
+}
+
+// ownersReports is like Service.reports, but leaves out the statements of a dropped role that had the viewer's name.
+func (s *Service) ownersReports(ctx context.Context, q question) []NodePast {
+	reports := s.reports(ctx, q)
 	if at := lastDrop(reports); at > 0 && q.History != nil {
 		q.History.Since = at
-		reports = s.reports(ctx, q)
+		return s.reports(ctx, q)
 	}
+	return reports
+}
+
+// sumUp adds up the statements of all reports, and lists the nodes whose reports are not complete.
+func sumUp(reports []NodePast) (sum statements.Sum, missing []admin.Asked) {
+	sum = statements.Sum{}
 	for _, n := range reports {
 		if n.Silence != "" {
-			top.Missing = append(top.Missing, n.Asked)
+			missing = append(missing, n.Asked)
 		}
 		if n.Report != nil {
 			sum.Add(n.Statements...)
 		}
 	}
-	top.Statements = statements.Judge(sum.Top(min(cmp.Or(a.Top, len(sum)), len(sum))), s.o.Node.Schema())
-	return top, nil
+	return sum, missing
 }
 
 // lastDrop returns when a role with the viewer's name was last dropped, or 0. A node that was down at that time does not know of it.

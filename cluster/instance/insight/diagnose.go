@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"runtime"
 	"runtime/pprof"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/history"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/statements"
+	"github.com/helenusdb/helenus/internal/redact"
 )
 
 // diagnosis collects files.
@@ -21,7 +23,7 @@ type diagnosis struct{ admin.Diagnosis }
 
 func (d *diagnosis) add(name string, content []byte, err error) {
 	if err != nil {
-		d.Missing = append(d.Missing, fmt.Sprintf("%s: %v", name, err))
+		d.Missing = append(d.Missing, name+": "+redact.WithoutValues(err.Error()))
 		return
 	}
 	if d.Files == nil {
@@ -72,21 +74,45 @@ func (s *Service) diagnose(ctx context.Context, a admin.Profile) (admin.Diagnosi
 	d.addJSON("status.json", status, err)
 	top, err := s.TopQueries(ctx, admin.QuerySelection{}, statements.Viewer{All: true})
 	d.addJSON("statements.json", top, err)
+	d.addSchema(node.Schema())
+	return d.Diagnosis, ctx.Err()
+}
+
+func (d *diagnosis) addSchema(snap *schema.Snapshot) {
 	var cql bytes.Buffer
-	all, err := schema.DescribeAll(node.Schema())
+	all, err := schema.DescribeAll(snap)
 	for _, x := range all {
 		cql.WriteString(x.Create() + "\n\n")
 	}
 	d.add("schema.cql", cql.Bytes(), err)
-	return d.Diagnosis, ctx.Err()
 }
 
-// withoutFindingValues removes the findings that may name the key of a row, and what looks like a value from the others.
+func (d *diagnosis) addVersion(version string) {
+	d.addJSON("version.json", map[string]any{
+		"helenus": version, "go": runtime.Version(), "os": runtime.GOOS, "arch": runtime.GOARCH, "processors": runtime.GOMAXPROCS(0),
+	}, nil)
+}
+
+// addHistory adds a fine and a coarse part of the history. The callback returns nil if there is no history.
+func (d *diagnosis) addHistory(now time.Time, read func(history.Query) (*history.Report, error)) {
+	for name, back := range map[string]int64{"history-6h.json": 6 * 3600_000, "history-14d.json": history.Kept} {
+		q := history.Query{From: now.UnixMilli() - back, To: math.MaxInt64, Statements: 100, Viewer: statements.Viewer{All: true}}
+		q.Fit(now, 4050)
+		report, err := read(q)
+		if report == nil && err == nil {
+			err = admin.Failed("%s", admin.NoHistory)
+		}
+		d.addJSON(name, map[string]any{"from": q.From, "to": q.To, "step": q.Step, "report": report}, err)
+	}
+}
+
+// withoutFindingValues removes the findings that may name the key of a row, and what looks like a value from the others. It also removes why
+// a node would not start, because earlier versions do not mark the output of a key command in that text. The node's log has the reason.
 func withoutFindingValues(c admin.Checkup) admin.Checkup {
 	for _, check := range c.Checks {
 		for i, f := range check.Findings {
-			if check.Findings[i].Problem = withoutValues(f.Problem); check.Name == "feeds" || check.Name == "writes" {
-				check.Findings[i] = admin.Finding{Verdict: f.Verdict, Problem: hidden}
+			if check.Findings[i].Problem = redact.WithoutValues(f.Problem); check.Name == "feeds" || check.Name == "writes" || check.Name == "start" {
+				check.Findings[i] = admin.Finding{Verdict: f.Verdict, Problem: redact.Hidden}
 			}
 		}
 	}
@@ -95,9 +121,7 @@ func withoutFindingValues(c admin.Checkup) admin.Checkup {
 
 func (s *Service) ownFiles(ctx context.Context) admin.Diagnosis {
 	var d diagnosis
-	d.addJSON("version.json", map[string]any{
-		"helenus": s.o.Version, "go": runtime.Version(), "os": runtime.GOOS, "arch": runtime.GOARCH, "processors": runtime.GOMAXPROCS(0),
-	}, nil)
+	d.addVersion(s.o.Version)
 	d.addJSON("settings.json", s.settings(), nil)
 	d.add("log.txt", s.lines.text(), nil)
 	// These profiles hold only call stacks and counts, and no contents of memory.
@@ -106,15 +130,7 @@ func (s *Service) ownFiles(ctx context.Context) admin.Diagnosis {
 		err := pprof.Lookup(name).WriteTo(&b, 0)
 		d.add(name+".pprof", b.Bytes(), err)
 	}
-	for name, back := range map[string]int64{"history-6h.json": 6 * 3600_000, "history-14d.json": history.Kept} {
-		q := s.queryOf(admin.QuerySelection{From: -back}, statements.Viewer{All: true}, 4050)
-		q.Statements = 100
-		report, err := s.ownHistory(ctx, q)
-		if report == nil && err == nil {
-			err = admin.Failed("%s", admin.NoHistory)
-		}
-		d.addJSON(name, map[string]any{"from": q.From, "to": q.To, "step": q.Step, "report": report}, err)
-	}
+	d.addHistory(s.o.Now(), func(q history.Query) (*history.Report, error) { return s.ownHistory(ctx, q) })
 	return d.Diagnosis
 }
 

@@ -14,11 +14,13 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/instance/insight"
 	"github.com/helenusdb/helenus/cluster/localring"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 func call(s *site.Site, verb *admin.Spec, args, result any) {
@@ -148,5 +150,25 @@ func TestEvents(t *testing.T) {
 		harness.Await(t, "the node is up", func() bool { return !strings.Contains(s.Tool(0, "topqueries"), "missing") })
 		expect(t, diagnose(s)["history-6h.json"], "Started Helenus", "Crashed", s.Nodes[2].Host()+" is down", s.Nodes[2].Host()+" is up", "The table k.t was created",
 			"Repaired the keyspace k", "read_request_timeout changed from", "A backup was completed", "nodetool flush ended")
+	})
+}
+
+func TestDiagnoseFolder(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := site.Start(t, 1, "", func(o *localring.Options) { o.Dir = dir })
+		s.Run(s.Login(""), keyspace(1))
+		time.Sleep(time.Minute)
+		must(0, s.Nodes[0].Kill())
+		log := must(filepath.Glob(dir + "/*/metadata.log"))[0]
+		read := func() string {
+			return fmt.Sprintf("%s", must(insight.DiagnoseFolder(vfs.OS{}, vfs.Slashed(filepath.Dir(log)), "1")))
+		}
+		expect(t, read(), "CREATE KEYSPACE k", "Started Helenus", "metadata.log")
+		must(0, os.WriteFile(log, []byte("damaged"), 0o600))
+		expect(t, read(), "schema.cql: ", "The keyspace k was created")
+		if _, err := insight.DiagnoseFolder(vfs.OS{}, vfs.Slashed(t.TempDir()), "1"); err == nil {
+			t.Error("an empty folder counts as a node's")
+		}
 	})
 }

@@ -1,53 +1,80 @@
 package insight
 
 import (
-	"context"
-	"log/slog"
+	"sync"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/history"
 	"github.com/helenusdb/helenus/internal/event"
+	"github.com/helenusdb/helenus/internal/redact"
 )
 
-// scheduledRepairPause is the least number of seconds between two events about scheduled repairs, which run in many small pieces.
-const scheduledRepairPause = 3600
+const (
+	// routinePause is the least time between two routine events.
+	routinePause = time.Hour
+	// earlyEvents is the most events that wait for the history to open.
+	earlyEvents = 64
+)
 
-// noteRecord records the event that a log record tells of, if any.
-func (s *Service) noteRecord(ctx context.Context, r *slog.Record) {
-	kind, peer := event.Of(ctx)
-	recorder, e := s.recorder.Load(), history.Event{Kind: kind, Text: r.Message}
-	if recorder == nil || kind == "" {
-		return
+// eventFeed passes the events of a node's parts on to its history. It is safe for concurrent use.
+type eventFeed struct {
+	mu       sync.Mutex // guards the rest
+	recorder *history.Recorder
+	now      func() time.Time
+	// early holds the faults that the node has found while it started.
+	early       []event.Event
+	lastRoutine time.Time
+}
+
+func (f *eventFeed) open(r *history.Recorder, now func() time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.recorder, f.now = r, now
+	for _, e := range f.early {
+		r.Note(stored(e, now()))
 	}
-	attrs := map[string]string{}
-	for a := range r.Attrs {
-		attrs[a.Key] = a.Value.String()
+	f.early = nil
+}
+
+func (f *eventFeed) take(e event.Event) {
+	switch r := f.admit(e); {
+	case r == nil:
+	case e.Kind == event.Stop: // a drain promises that the files change no more
+		r.Close(true)
+	case e.Kind == event.Operation && r.NoteSettings(e.Role):
+	default:
+		r.Note(stored(e, f.now()))
 	}
-	switch e.Kind {
-	case event.Up, event.Down:
-		e.Peer = peer.String()
-		e.Text = "Node " + e.Peer + " is " + string(e.Kind)
-	case event.Repair:
-		if e.Text = "Repaired the keyspace " + attrs["keyspace"]; attrs["preview"] == "true" {
-			return
+}
+
+// admit returns the recorder, or nil if the event must wait or is not wanted.
+func (f *eventFeed) admit(e event.Event) *history.Recorder {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case f.recorder == nil && e.Kind == event.Sick && len(f.early) < earlyEvents:
+		f.early = append(f.early, e)
+	case f.recorder == nil && e.Kind == event.Well:
+		for i := range f.early {
+			x := &f.early[i]
+			x.Over = x.Over || x.Subject == e.Subject && x.Peer == e.Peer
 		}
-		if attrs["scheduled"] == "true" {
-			if r.Time.Unix()-s.scheduledRepair.Load() < scheduledRepairPause {
-				return
-			}
-			s.scheduledRepair.Store(r.Time.Unix())
-			e.Text = "Scheduled repairs are running, now in the keyspace " + attrs["keyspace"]
-		}
-	case event.Operation:
-		if recorder.NoteSettings() {
-			return
-		}
-		outcome := " ended after "
-		if attrs["error"] != "" {
-			outcome = " failed after "
-		}
-		e.Text = "nodetool " + attrs["verb"] + outcome + attrs["took_ms"] + " ms"
-	case event.Stop: // a drain promises that the files change no more
-		recorder.Close(true)
+	case e.Routine && time.Since(f.lastRoutine) < routinePause:
+		return nil
+	case e.Routine:
+		f.lastRoutine = time.Now()
 	}
-	recorder.Note(e)
+	return f.recorder
+}
+
+// stored converts an event that has been noticed at the given time.
+func stored(e event.Event, now time.Time) history.Event {
+	h := history.Event{At: now.Add(-e.Ago).UnixMilli(), Kind: e.Kind, Text: e.Text, Subject: e.Subject, Cause: redact.WithoutValues(e.Cause), Role: e.Role}
+	if e.Peer.IsValid() {
+		h.Peer = e.Peer.String()
+	}
+	if e.Over || e.Kind == event.Operation {
+		h.End = now.UnixMilli()
+	}
+	return h
 }

@@ -7,16 +7,18 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/history"
-	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/errorcount"
+	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/statements"
 	"github.com/helenusdb/helenus/internal/event"
+	"github.com/helenusdb/helenus/internal/fair"
+	"github.com/helenusdb/helenus/planner/impact"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -24,6 +26,11 @@ import (
 type Options struct {
 	Node       *cluster.Node
 	Statements *statements.Table
+	// Checker is session.Handler.Checker.
+	Checker func(context.Context, statements.Viewer, time.Duration) *impact.Checker
+	// Server returns the CQL server, or nil while that is off. Errors returns the numbers of errors that clients have got.
+	Server func() *server.Server
+	Errors func() errorcount.Counts
 	// History turns the history on. FS and Dir give its folder, as in history.Options.
 	History bool
 	FS      vfs.FS
@@ -41,8 +48,7 @@ type Service struct {
 	// recorder is nil while there is no history.
 	recorder atomic.Pointer[history.Recorder]
 	lines    logLines
-	// scheduledRepair is the time of the last event about a scheduled repair, in Unix seconds.
-	scheduledRepair atomic.Int64
+	events   eventFeed
 }
 
 // Open starts the service. The node's Inspector must be open.
@@ -53,10 +59,11 @@ func (s *Service) Open(o Options) {
 	if s.o = o; o.History {
 		s.recorder.Store(history.Open(history.Options{
 			FS: o.FS, Dir: o.Dir, Version: o.Version, Log: o.Log, Now: o.Now,
-			Statements: o.Statements, Metrics: o.Node.Inspector.HistoryMetrics, Settings: s.settings,
+			Statements: o.Statements, Metrics: s.metrics, Settings: s.settings,
 		}))
+		s.events.open(s.recorder.Load(), o.Now)
 	}
-	o.Node.OnSchemaEvent(s.schemaChanged)
+	o.Node.OnSchemaEvent(s.followSchema())
 	s.opened.Store(true)
 }
 
@@ -74,14 +81,18 @@ func (s *Service) Note(e history.Event) {
 	}
 }
 
-func (s *Service) schemaChanged(e schema.Event) {
-	name := strings.TrimSuffix(e.Keyspace+"."+e.Name, ".")
-	s.Note(history.Event{Kind: event.Schema, Text: "The " + strings.ToLower(e.Target) + " " + name + " was " + strings.ToLower(e.Change)})
-	if e.Change == "DROPPED" && (e.Target == "TABLE" || e.Target == "KEYSPACE") {
-		s.o.Statements.Forget(func(in *statements.Info) bool {
-			return in.Keyspace == e.Keyspace && (e.Name == "" || in.Table == e.Name)
-		})
+// metrics returns the node's figures for its history.
+func (s *Service) metrics() history.Metrics {
+	m := s.o.Node.Inspector.HistoryMetrics()
+	if srv := s.o.Server(); srv != nil {
+		m[history.Connections] = int64(srv.Stats().Connections)
 	}
+	m.SetErrors(s.o.Errors())
+	// A node that has left, or has a new address, never comes up again at the old one. Each sample and each query passes here.
+	if r := s.recorder.Load(); r != nil {
+		r.EndStates(func(e *history.Event) bool { return e.Peer != "" && !s.o.Node.Inspector.HasMember(e.Peer) })
+	}
+	return m
 }
 
 // RoleDropped makes all nodes that answer in time forget the statements of a role.
@@ -99,7 +110,7 @@ func (s *Service) Verbs() []admin.Handler {
 	}
 }
 
-// question is what one node asks the others, as JSON. One of its fields is set.
+// question is what one node asks the others, as JSON.
 type question struct {
 	// Totals asks for the statistics since the start, and History for a part of the history. The answer is a history.Report, or null if
 	// there is no history.
@@ -109,6 +120,14 @@ type question struct {
 	Files       bool           `json:"files,omitempty"`
 	Profile     *admin.Profile `json:"profile,omitempty"`
 	DroppedRole string         `json:"dropped_role,omitempty"`
+	// Known asks for a history.Report with the statements that have run lately in this keyspace. It comes together with Totals, which
+	// earlier versions answer instead.
+	Known string `json:"known,omitempty"`
+	// These fields ask for a statements.Failure, for a list of RunningStatement, and for a cancellation, all on behalf of Viewer.
+	Failure statements.ID     `json:"failure,omitempty"`
+	Running bool              `json:"running,omitempty"`
+	Cancel  fair.ID           `json:"cancel,omitempty"`
+	Viewer  statements.Viewer `json:"viewer,omitzero"`
 }
 
 // answerTime is how long a node may take to answer.
@@ -121,6 +140,14 @@ func (s *Service) Answer(ctx context.Context, text string) (any, error) {
 	case !s.opened.Load():
 		return nil, errors.New("the node is starting")
 	case err != nil:
+	case q.Known != "":
+		return s.ownKnown(q.Known), nil
+	case q.Failure != 0:
+		return s.o.Statements.LastFailure(q.Failure, q.Viewer), nil
+	case q.Running:
+		return s.ownRunning(q.Viewer), nil
+	case q.Cancel != 0:
+		return s.cancelOwn(q.Cancel, q.Viewer), nil
 	case q.Totals != nil:
 		return history.Report{Statements: q.Totals.Visible(s.o.Statements.Totals())}, nil
 	case q.History != nil:
@@ -131,7 +158,7 @@ func (s *Service) Answer(ctx context.Context, text string) (any, error) {
 		return ownProfile(ctx, *q.Profile), nil
 	case q.DroppedRole != "":
 		s.o.Statements.Forget(func(in *statements.Info) bool { return in.Role == q.DroppedRole })
-		s.Note(history.Event{Kind: event.Schema, Text: "The role " + q.DroppedRole + " was dropped", DroppedRole: q.DroppedRole})
+		s.Note(history.Event{Kind: event.Schema, Subject: q.DroppedRole, Text: "The role " + q.DroppedRole + " was dropped", DroppedRole: q.DroppedRole})
 		return admin.Nothing{}, nil
 	}
 	return nil, cluster.ErrUnknownQuestion

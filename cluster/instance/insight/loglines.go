@@ -1,6 +1,7 @@
 package insight
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/redact"
 )
 
@@ -24,15 +26,15 @@ type logLines struct {
 
 func (l *logLines) add(r *slog.Record, shared []slog.Attr) {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %-5s %s", r.Time.UTC().Format("2006-01-02T15:04:05.000Z"), r.Level, withoutValues(r.Message))
+	fmt.Fprintf(&b, "%s %-5s %s", r.Time.UTC().Format("2006-01-02T15:04:05.000Z"), r.Level, redact.WithoutValues(r.Message))
 	attrs := slices.AppendSeq(slices.Clip(shared), r.Attrs)
 	// The error of a client's request can repeat anything that the client has sent.
 	ofClient := slices.ContainsFunc(attrs, func(a slog.Attr) bool { return a.Key == "client" })
 	for _, a := range attrs {
-		value := hidden
+		value := redact.Hidden
 		if !ofClient || a.Key != "error" && a.Key != "reason" {
 			value = a.Value.Resolve().String()
-			value = withoutValues(value[:min(len(value), maxLogLine)])
+			value = redact.WithoutValues(value[:min(len(value), maxLogLine)])
 		}
 		fmt.Fprintf(&b, " %s=%q", a.Key, value)
 	}
@@ -70,14 +72,22 @@ type tap struct {
 	attrs []slog.Attr
 }
 
-func (tap) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelInfo }
+func (tap) Enabled(ctx context.Context, l slog.Level) bool {
+	return l >= slog.LevelInfo || event.Of(ctx).Kind != ""
+}
+
 func (t tap) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return tap{t.s, slices.Concat(t.attrs, attrs)}
 }
 func (t tap) WithGroup(string) slog.Handler { return t }
 
 func (t tap) Handle(ctx context.Context, r slog.Record) error {
-	t.s.lines.add(&r, t.attrs)
-	t.s.noteRecord(ctx, &r)
+	if r.Level >= slog.LevelInfo {
+		t.s.lines.add(&r, t.attrs)
+	}
+	if e := event.Of(ctx); e.Kind != "" {
+		e.Text = cmp.Or(e.Text, r.Message)
+		t.s.events.take(e)
+	}
 	return nil
 }

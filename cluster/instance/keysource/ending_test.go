@@ -28,7 +28,7 @@ func TestEndings(t *testing.T) {
 		{"", `{"data": {"ttl": 0}}`, false, fine},
 		{"", `{"data": {"ttl": 9000000}}`, false, fine},
 		{"", halfUsed, true, fine},
-		{"", halfUsed, false, "ends in 30m0s, because Vault refuses renew-self (403 Forbidden: denied)] []"},
+		{"", halfUsed, false, "ends in 30m0s, because Vault refuses renew-self (403 Forbidden: \"denied\")] []"},
 		{"", `{"data": {"ttl": 60, "creation_ttl": 3600}}`, true, "ends in 1m0s"},
 		{`{"auth": {"lease_duration": 9}, "warnings": ["TTL value is capped"]}`, "", false, "ends in 9s, because it reaches its maximum"},
 		{renewed, fmt.Sprintf(`{"data": {"ttl": 3600, "creation_time": %d, "explicit_max_ttl": 89000}}`, time.Now().Unix()), false, "ends in 24h"},

@@ -2,16 +2,17 @@
 package keysource
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/instance/outside"
 	"github.com/helenusdb/helenus/cluster/instance/secret"
+	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/storage/crypt"
 )
 
@@ -131,7 +132,7 @@ func output(command []string) (string, error) {
 		err = fmt.Errorf("it has not ended within %v", patience)
 	}
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
-		return "", outside.Late(fmt.Errorf("%s: %w: %.300s", command[0], err, strings.TrimSpace(string(complaint))))
+		return "", outside.Late(fmt.Errorf("%s: %w: %s", command[0], err, redact.Foreign(fmt.Sprintf("%.300s", bytes.TrimSpace(complaint)))))
 	}
 	return string(out), nil
 }

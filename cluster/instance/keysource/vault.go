@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/outside"
 	"github.com/helenusdb/helenus/cluster/instance/secret"
 	"github.com/helenusdb/helenus/cql/certs"
+	"github.com/helenusdb/helenus/internal/redact"
 )
 
 // Vault names a key in the transit engine of HashiCorp Vault. The key never leaves Vault. Four calls of its HTTP API are all that a node
@@ -158,7 +159,7 @@ func (k *transitKey) ask(ctx context.Context, method string, data any, route ...
 	var answer vaultAnswer
 	err = json.NewDecoder(io.LimitReader(response.Body, secret.MaxBytes)).Decode(&answer)
 	if response.StatusCode != http.StatusOK {
-		return vaultAnswer{status: response.StatusCode}, fmt.Errorf("%s: %s", response.Status, strings.Join(strings.Fields(strings.Join(answer.Errors, " ")), " "))
+		return vaultAnswer{status: response.StatusCode}, fmt.Errorf("%s: %s", response.Status, redact.Foreign(strings.Join(strings.Fields(strings.Join(answer.Errors, " ")), " ")))
 	}
 	return answer, err
 }

@@ -46,7 +46,7 @@ type Warning struct{ Topic, Text string }
 // Warnings returns a warning if this node's clock is wrong. It also returns a warning for each live peer whose clock differs from this
 // node's clock.
 func (c *Clock) Warnings(peers []Peer) (all []Warning) {
-	if w := c.ownWarning(); w.Text != "" {
+	if w := c.OwnWarning(); w.Text != "" {
 		all = append(all, w)
 	}
 	for _, p := range peers {
@@ -57,7 +57,8 @@ func (c *Clock) Warnings(peers []Peer) (all []Warning) {
 	return all
 }
 
-func (c *Clock) ownWarning() Warning {
+// OwnWarning returns the warning about this node's own clock, or the zero value.
+func (c *Clock) OwnWarning() Warning {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r, _ := c.lookLocked()

@@ -95,7 +95,8 @@ func (s *Service) changed(e Event) {
 			m.found(e.Peer)
 		}
 	}
-	s.o.Log.InfoContext(kind.MarkPeer(e.Peer.Addr()), fmt.Sprintf("InetAddress /%v is now %s", e.Peer, word))
+	mark := event.Event{Kind: kind, Subject: event.Process, Peer: e.Peer.Addr(), Text: fmt.Sprintf("Node %v is %s", e.Peer.Addr(), kind)}.Mark()
+	s.o.Log.InfoContext(mark, fmt.Sprintf("InetAddress /%v is now %s", e.Peer, word))
 	if s.o.Changed != nil {
 		s.o.Changed(e)
 	}

@@ -166,7 +166,7 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err := errors.Join(d.learnMarks(ctx, streaming), d.noteGaps(pieces), d.Engine.Sync()); err != nil {
 		return err
 	}
-	d.Log.InfoContext(event.Ring.Mark(), "This node has its share of the data", slog.String("operation", string(m.Kind)))
+	d.Log.InfoContext(event.Event{Kind: event.Ring, Subject: string(m.Kind)}.Mark(), "This node has its share of the data", slog.String("operation", string(m.Kind)))
 	return nil
 }
 

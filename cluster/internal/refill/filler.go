@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -87,8 +88,11 @@ func NewFiller(o Options) *Filler {
 func (f *Filler) Run(ctx context.Context) {
 	g := f.opts.Gaps
 	pause := backoff.Pause{First: 50 * time.Millisecond, Most: time.Second}
-	for {
-		had := g.Any()
+	for noted := false; ; {
+		if g.Any() && !noted {
+			noted = true
+			event.Event{Kind: event.Sick, Subject: event.Rows, Text: "This node may lack rows, and fetches them from the other replicas"}.Note(f.opts.Log)
+		}
 		waits := f.pass(ctx)
 		if ctx.Err() != nil {
 			return
@@ -97,8 +101,9 @@ func (f *Filler) Run(ctx context.Context) {
 		var again <-chan time.Time
 		if g.Any() {
 			again = time.After(pause.Next())
-		} else if pause.Reset(); had {
-			f.opts.Log.Info("This node has no rows left to fetch, and answers all reads again")
+		} else if pause.Reset(); noted {
+			noted = false
+			f.opts.Log.InfoContext(event.Ends(event.Rows), "This node has no rows left to fetch, and answers all reads again")
 		}
 		select {
 		case <-g.news:

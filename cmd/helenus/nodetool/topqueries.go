@@ -5,13 +5,14 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
 var topQueriesVerb = verb{summary: "List the costliest statements of the cluster, with advice", run: topQueries, options: []option{
-	{names: []string{"--since"}, value: "time", help: "Use the history from this time on: an age such as 8h, or a local time such as '2026-03-01 03:00'"},
+	{names: []string{"--since"}, value: "time", help: "Use the history from this time on: an age such as 8h or 3d, or a local time such as '2026-03-01 03:00'"},
 	{names: []string{"--until"}, value: "time", help: "The end of the range that --since begins (default: now)"},
 	{names: []string{"-k", "--top"}, value: "count", help: "The number of statements, or 0 for all (default: 20)"},
 }}
@@ -22,7 +23,7 @@ func pastTime(c *call, option string) (int64, error) {
 	if !c.has(option) {
 		return 0, nil
 	}
-	if age, err := time.ParseDuration(text); err == nil && age >= 0 {
+	if age, err := parseAge(text); err == nil && age >= 0 {
 		return max(time.Now().Add(-age).UnixMilli(), 1), nil
 	}
 	for _, layout := range []string{time.RFC3339, time.DateTime, "2006-01-02 15:04", time.DateOnly} {
@@ -30,7 +31,20 @@ func pastTime(c *call, option string) (int64, error) {
 			return max(at.UnixMilli(), 1), nil
 		}
 	}
-	return 0, wrongUse("%s takes an age such as 8h, or a time such as '2026-03-01 03:00'", option)
+	return 0, wrongUse("%s takes an age such as 8h or 3d, or a time such as '2026-03-01 03:00'", option)
+}
+
+// parseAge is time.ParseDuration, which also takes a leading number of days, as in 3d or 1d12h.
+func parseAge(text string) (time.Duration, error) {
+	days, rest, ok := strings.Cut(text, "d")
+	if !ok {
+		return time.ParseDuration(text)
+	}
+	n, err := strconv.ParseFloat(days, 64)
+	if err != nil {
+		return 0, err
+	}
+	return time.ParseDuration(fmt.Sprintf("%fh%s", 24*n, rest))
 }
 
 func topQueries(ctx context.Context, c *call) error {
@@ -50,7 +64,7 @@ func topQueries(ctx context.Context, c *call) error {
 		for i, s := range r.Statements {
 			t.add(fmt.Sprint(i+1), fmt.Sprint(s.Micros/1000), fmt.Sprint(s.Calls), fmt.Sprint(s.Errors), ms(s.P50), ms(s.P99),
 				fmt.Sprint(s.RowsReturned), fmt.Sprint(s.RowsRead), fmt.Sprint(s.Tombstones), fmt.Sprint(s.DiskReads),
-				cmp.Or(s.Keyspace, "-"), Printable(cmp.Or(s.Role, "-")), Printable(fmt.Sprintf("%.200s", s.Text)))
+				cmp.Or(s.Keyspace, "-"), Printable(cmp.Or(s.Role, "-")), Printable(s.Short()))
 		}
 		t.print(c)
 		for i, s := range r.Statements {
@@ -59,6 +73,9 @@ func topQueries(ctx context.Context, c *call) error {
 					c.printf("   %s\n", Printable(a.Command))
 				}
 			}
+		}
+		for _, s := range r.Failing {
+			c.printf("\nAlso failing, with %d errors in %d calls: %s\n", s.Errors, s.Calls, Printable(s.Short()))
 		}
 		for _, n := range r.Missing {
 			c.printf("\nFigures of node %s are missing: %s\n", n.Address, n.Silence)

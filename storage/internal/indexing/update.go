@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -51,7 +52,7 @@ func (ix *Indexer) updateLocked(f *table.File, how updating) error {
 // forsake makes a build start from scratch, instead of copying indexes from the SSTable's previous index file.
 func (ix *Indexer) forsake(b *attached.Build) {
 	if err := b.Old.Damage(); err != nil {
-		ix.bg.Log.Warn("The index file of an SSTable is built again", slog.Any("reason", err))
+		ix.bg.Log.WarnContext(event.Strikes(event.Indexes, err), "The index file of an SSTable is built again", slog.Any("reason", err))
 	}
 	b.Old = nil
 }

@@ -2,12 +2,15 @@ package clockwatch
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/clock"
 	"github.com/helenusdb/helenus/cluster/internal/loop"
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -70,8 +73,29 @@ func (cs *Service) looked() {
 	if len(topics) == 0 && len(cs.logged) > 0 {
 		cs.opts.Log.Info("The clocks are right again, as far as this node can tell")
 	}
+	if !slices.Equal(topics, cs.logged) {
+		cs.noteEvents(topics)
+	}
 	cs.logged = topics
 	cs.opts.LowerRepairs()
+}
+
+// noteEvents tells the history which clocks are wrong, given the topics of the warnings. A node whose own clock is wrong blames no peer.
+func (cs *Service) noteEvents(topics []string) {
+	own := event.Event{Kind: event.Well, Subject: event.Clock, Text: "The clock is right again"}
+	if w := cs.opts.Clock.OwnWarning(); w.Text != "" {
+		own.Kind, own.Text, own.Cause = event.Sick, "The clock is wrong", w.Text
+	}
+	own.Note(cs.opts.Log)
+	for _, p := range cs.clockPeers() {
+		at := p.Address.Addr()
+		e := event.Event{Kind: event.Well, Subject: event.Clock, Peer: at, Text: fmt.Sprintf("The clock of node %v is no longer suspected", at)}
+		if own.Kind == event.Well && slices.Contains(topics, p.ID.String()) {
+			offset, _ := cs.opts.Clock.Offset(p.ID)
+			e.Kind, e.Text, e.Cause = event.Sick, fmt.Sprintf("The clock of node %v differs", at), fmt.Sprint("its offset is ", offset.Round(time.Second))
+		}
+		e.Note(cs.opts.Log)
+	}
 }
 
 // ClockWarnings returns the warnings about wrong clocks that nodetool status prints.

@@ -1,7 +1,7 @@
 package healthwatch
 
 import (
-	"fmt"
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -9,7 +9,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/health"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/internal/backoff"
-	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage"
@@ -29,17 +28,23 @@ type Service struct {
 // Start runs the monitor until the node stops. Another goroutine logs the verdicts, because the log may be on a disk that hangs.
 func (h *Service) Start() {
 	changed := make(chan struct{}, 1)
+	var paused atomic.Int64 // the length of a pause that is not noted yet
 	h.opts.Life.Go(func() {
-		logged := new(health.Verdict)
+		d := diary{log: h.opts.Log, last: new(health.Verdict), avoided: map[netip.AddrPort]bool{}}
 		for range changed {
-			next := h.opts.Monitor.Verdict()
-			h.logChanges(logged, next)
-			logged = next
+			d.notePause(time.Duration(paused.Swap(0)))
+			d.noteVerdict(h.opts.Monitor.Verdict(), h.Refusal(false) != nil, h.opts.Stalls.Status().Fault)
 		}
 	})
 	h.opts.Life.Go(func() {
 		defer close(changed)
+		ticked := time.Now()
 		for rested := h.awaitTick(); h.opts.Life.Err() == nil && !h.off.Load(); rested = h.awaitTick() {
+			if delay := time.Since(ticked) - rested - health.Interval; delay >= longPause {
+				paused.Store(int64(delay))
+				wake.Up(changed)
+			}
+			ticked = time.Now()
 			old, v := h.opts.Monitor.Verdict(), h.opts.Monitor.Tick(h.observe(rested))
 			if len(v.Successors) > 0 {
 				h.opts.Meta.GiveWay(v.Successors)
@@ -89,26 +94,4 @@ func (h *Service) observe(rested time.Duration) *health.Observation {
 		o.Peers = append(o.Peers, health.Peer{Address: x.Internode, Up: h.opts.Cluster.Alive(x), SameDC: x.DC == h.opts.Self.DC, Progress: h.opts.Peers.Progress(x.Internode)})
 	}
 	return o
-}
-
-func (h *Service) logChanges(old, next *health.Verdict) {
-	log := h.opts.Log
-	switch {
-	case next.Refusing && !old.Refusing && h.Refusal(false) != nil:
-		log.WarnContext(event.Sick.Mark(), "This node sends its clients to other nodes, because it is sick: "+next.Fault)
-	case next.Unready && !old.Unready:
-		log.WarnContext(event.Sick.Mark(), "This node is not ready, because it is sick: "+next.Fault)
-	case old.Unready && !next.Unready:
-		log.InfoContext(event.Well.Mark(), "This node is ready again")
-	}
-	for at, s := range next.Suspects {
-		if s.Confirmed && !old.Suspects[at].Confirmed {
-			log.WarnContext(event.Sick.Mark(), fmt.Sprintf("Requests avoid node %v, because it is sick: %s", at, s.Cause))
-		}
-	}
-	for at, s := range old.Suspects {
-		if _, still := next.Suspects[at]; s.Confirmed && !still {
-			log.InfoContext(event.Well.Mark(), fmt.Sprintf("Node %v is well again", at))
-		}
-	}
 }

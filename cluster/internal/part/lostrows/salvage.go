@@ -33,9 +33,9 @@ type Salvager struct {
 // Damaged implements storage.Options.Damaged.
 func (s *Salvager) Damaged(err error) {
 	if s.opts.Cluster.HasPeers() {
-		s.opts.Log.ErrorContext(event.Sick.Mark(), "An SSTable is damaged", slog.Any("reason", err))
+		s.opts.Log.ErrorContext(event.Begins(event.SSTables, err), "An SSTable is damaged", slog.Any("reason", err))
 	} else {
-		s.opts.Log.ErrorContext(event.Sick.Mark(), "An SSTable is damaged, and reads of that part fail. Restore it from a backup, or give that part up with nodetool scrub",
+		s.opts.Log.ErrorContext(event.Begins(event.SSTables, err), "An SSTable is damaged, and reads of that part fail. Restore it from a backup, or give that part up with nodetool scrub",
 			slog.Any("reason", err))
 	}
 	wake.Up(s.found)
@@ -63,6 +63,7 @@ func (s *Salvager) run(ctx context.Context, e *storage.Engine) {
 			}
 		}
 		if len(e.Damaged()) == 0 {
+			event.Event{Kind: event.Well, Subject: event.SSTables, Text: "No damaged SSTable is left"}.Note(s.opts.Log)
 			again = nil
 			pause.Reset()
 		} else {

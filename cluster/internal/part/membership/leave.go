@@ -55,7 +55,7 @@ func (mb *Service) leaveWhenRemoved() {
 	if !mb.streamedOut.Load() {
 		mb.opts.Log.Warn(mb.removedAdvice())
 	}
-	mb.opts.Log.InfoContext(event.Ring.Mark(), "DECOMMISSIONED: This node has left the cluster and can be stopped")
+	mb.opts.Log.InfoContext(event.Event{Kind: event.Ring, Subject: "decommission"}.Mark(), "DECOMMISSIONED: This node has left the cluster and can be stopped")
 	mb.decommissioned.Store(true)
 }
 

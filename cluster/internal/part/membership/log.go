@@ -19,7 +19,7 @@ var stateWords = map[string]string{"NORMAL": "NORMAL", "JOINING": "bootstrap", "
 func LogStates(log *slog.Logger, p token.Partitioner, before, next *metadata.State) {
 	for _, x := range next.Topology.Nodes() {
 		if state := ringview.StateOf(next, x.ID); before == nil || ringview.StateOf(before, x.ID) != state {
-			mark := event.Ring.Mark()
+			mark := event.Event{Kind: event.Ring, Subject: stateWords[state], Peer: next.Shown(x).Internode.Addr()}.Mark()
 			if state == "NORMAL" { // each start logs this state for all members
 				mark = context.Background()
 			}

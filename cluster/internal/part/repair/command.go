@@ -239,7 +239,7 @@ func (c *repairCommand) carryOut(ctx context.Context, before *ringview.State, lo
 		return "", err
 	}
 	differ, sent, fetched, compared := tally.Elements.Load(), tally.Sent.Load(), tally.Fetched.Load(), tally.Compared.Load()
-	c.rs.opts.Log.InfoContext(event.Repair.Mark(), "Repaired", slog.String("keyspace", c.ks), slog.Bool("scheduled", c.run.scheduled), slog.Bool("preview", c.o.Preview), slog.Int64("pieces", tally.Pieces.Load()),
+	c.rs.opts.Log.InfoContext(c.event().Mark(), "Repaired", slog.String("keyspace", c.ks), slog.Bool("scheduled", c.run.scheduled), slog.Bool("preview", c.o.Preview), slog.Int64("pieces", tally.Pieces.Load()),
 		slog.Int64("differing", tally.Differing.Load()), slog.Int64("rows", differ), slog.Int64("compared_bytes", compared),
 		slog.Int64("fetched_bytes", fetched), slog.Int64("sent_bytes", sent), slog.Int("tables_in_full", len(c.tables)-len(c.since)))
 	switch {
@@ -321,4 +321,15 @@ func (rs *Service) awaitDrop(ctx context.Context, t *schema.Table, err error) bo
 	ctx, cancel := context.WithTimeout(ctx, ringview.CatchUpTimeout)
 	defer cancel()
 	return rs.opts.Cluster.AwaitMetadata(ctx, gone) == nil
+}
+
+// event describes the finished repair for the history. A preview changes nothing, so it has no event.
+func (c *repairCommand) event() event.Event {
+	switch {
+	case c.o.Preview:
+		return event.Event{}
+	case c.run.scheduled:
+		return event.Event{Kind: event.Repair, Subject: c.ks, Routine: true, Text: "Scheduled repairs are running, now in the keyspace " + c.ks}
+	}
+	return event.Event{Kind: event.Repair, Subject: c.ks, Text: "Repaired the keyspace " + c.ks}
 }

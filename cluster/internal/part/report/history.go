@@ -1,18 +1,22 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/history"
 	"github.com/helenusdb/helenus/cluster/internal/part/proxy"
 	"github.com/helenusdb/helenus/cluster/metrics"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
-// HistoryMetrics returns the node's figures for its history. Unlike OwnVitals, it neither uses the disk nor stops the other goroutines.
+// HistoryMetrics returns the node's figures for its history. Unlike OwnVitals, it neither waits for the disk nor stops the other goroutines.
 func (in *Inspector) HistoryMetrics() (m history.Metrics) {
 	rep := in.rep
 	m[history.Heap], m[history.ProcessorMillis] = metrics.Heap(), metrics.ProcessorTime().Milliseconds()
@@ -32,11 +36,37 @@ func (in *Inspector) HistoryMetrics() (m history.Metrics) {
 			requests = history.Writes
 		}
 		m[requests] += times.Counts[k].Load()
-		m[history.Timeouts] += times.Failed[k].Timeouts.Load()
-		m[history.Unavailables] += times.Failed[k].Unavailables.Load()
-		m[history.Failures] += times.Failed[k].Failures.Load()
+	}
+	m[history.HintsStored], m[history.HintsSent] = rep.opts.Hints.Counts()
+	if disk := in.fullest.last(rep.diskMetrics); disk != nil {
+		m[history.DiskUsedMiB], m[history.DiskSizeMiB] = (disk.Total-disk.Free)>>20, disk.Total>>20
 	}
 	return m
+}
+
+// fullestDisk measures the disks in the background, because a disk that hangs must not hold up the history.
+type fullestDisk struct {
+	measuring atomic.Bool
+	found     atomic.Pointer[metrics.Disk]
+}
+
+// last returns the result of the last measurement, or nil, and begins the next one.
+func (d *fullestDisk) last(measure func() []metrics.Disk) *metrics.Disk {
+	if !d.measuring.Swap(true) {
+		go func() {
+			defer d.measuring.Store(false)
+			free := func(x metrics.Disk) float64 { return float64(x.Free) / float64(max(x.Total, 1)) }
+			if all := measure(); len(all) > 0 {
+				d.found.Store(new(slices.MinFunc(all, func(a, b metrics.Disk) int { return cmp.Compare(free(a), free(b)) })))
+			}
+		}()
+	}
+	return d.found.Load()
+}
+
+// HasMember reports whether a member of the cluster has the given IP address.
+func (in *Inspector) HasMember(address string) bool {
+	return slices.ContainsFunc(in.rep.opts.Cluster.Nodes(), func(x *ring.Node) bool { return x.Internode.Addr().String() == address })
 }
 
 // Settings returns the settings whose values differ from Cassandra's defaults.

@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/part/repair"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/errorcount"
 )
 
 // Inspector collects the key figures (vitals) and the data for nodetool checkup from all nodes. It also answers such requests from other
@@ -25,6 +26,7 @@ type Inspector struct {
 	rep     *Reporter
 	repairs *repair.Service
 	above   Inspected
+	fullest fullestDisk
 }
 
 // NewInspector returns an Inspector that answers no other node until Open is called.
@@ -47,6 +49,8 @@ type Inspected struct {
 	Spelling func(name, value string) string
 	// FirstPassword reports whether the role cassandra can log in with the password cassandra.
 	FirstPassword func() (bool, error)
+	// Errors returns the numbers of errors that clients have got. It may be nil.
+	Errors func() errorcount.Counts
 	// Answer answers the questions of AskAll.
 	Answer func(ctx context.Context, question string) (any, error)
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"context"
 	"maps"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -23,8 +24,8 @@ type Facts struct {
 	Queries  func() []system.Query
 	Log      func() []system.LogLine
 	Access   func() system.Access
-	// Statements returns the totals of the statistics by statement.
-	Statements func() []statements.Row
+	// Statements returns the totals of the statistics by statement that the context's viewer may see.
+	Statements func(context.Context) []statements.Judged
 	// Errors returns the number of errors logged.
 	Errors func() int64
 	// Requests returns the numbers of active and completed client requests.
@@ -100,7 +101,12 @@ func (s systemSource) Prepared() []system.Prepared { return supplied(s.rep.opts.
 func (s systemSource) Queries() []system.Query     { return supplied(s.rep.opts.Facts().Queries) }
 func (s systemSource) ThreadPools() []admin.Pool   { return s.rep.PoolStats().Pools }
 
-func (s systemSource) Statements() []statements.Row { return supplied(s.rep.opts.Facts().Statements) }
+func (s systemSource) Statements(ctx context.Context) []statements.Judged {
+	if judged := s.rep.opts.Facts().Statements; judged != nil {
+		return judged(ctx)
+	}
+	return nil
+}
 
 // This function calls f, which is one of the function fields of Facts, and returns the result. If f is nil, it returns the zero value.
 func supplied[T any](f func() T) (none T) {

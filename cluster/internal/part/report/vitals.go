@@ -63,6 +63,7 @@ func (in *Inspector) OwnVitals() admin.Vitals {
 		f := &times.Failed[k]
 		v.Timeouts, v.Unavailables, v.Failures = v.Timeouts+f.Timeouts.Load(), v.Unavailables+f.Unavailables.Load(), v.Failures+f.Failures.Load()
 	}
+	v.Errors = supplied(in.above.Errors).ByName()
 	v.Reads, v.Writes = summarize(&read), summarize(&written)
 	return v
 }
