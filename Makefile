@@ -401,9 +401,9 @@ console-lint: $(PAGE)/node_modules ## the page's build against its source, the t
 console-test: build $(PAGE)/node_modules ## each view of the console in Chromium, against real nodes (needs Node.js and chromium)
 	cd $(PAGE) && HELENUS_BIN=$(CURDIR)/$(BIN) npm test
 
-console-incidents: $(PAGE)/node_modules ## Chromium finds five staged incidents in the console, in five minutes; SCREENSHOTS=FOLDER keeps pictures (needs Node.js and chromium)
+console-incidents: $(PAGE)/node_modules ## Chromium finds six staged incidents in the console, in six minutes; SCREENSHOTS=FOLDER keeps pictures (needs Node.js and chromium)
 	CGO_ENABLED=0 $(GO) build -trimpath -tags faults -o $(BIN)-faults ./cmd/helenus
-	cd $(PAGE) && HELENUS_BIN=$(CURDIR)/$(BIN)-faults npx tsx --test --test-reporter=spec test/incidents.ts
+	cd $(PAGE) && HELENUS_BIN=$(CURDIR)/$(BIN)-faults npx tsx --test --test-concurrency=1 --test-reporter=spec test/incidents.ts test/outage.ts
 
 $(PAGE)/node_modules: $(PAGE)/package-lock.json
 	cd $(PAGE) && npm ci --ignore-scripts --no-audit --no-fund

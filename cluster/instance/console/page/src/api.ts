@@ -72,6 +72,11 @@ export async function inSession<T>(name: string, args: object = {}, signal?: Abo
   return call<T>(name, args, signal);
 }
 
+/** asViewer is call for what needs a session only on a node with logins. */
+export function asViewer<T>(name: string, args: object = {}): Promise<T> {
+  return (access.logins ? inSession : call)<T>(name, args);
+}
+
 /** A cell is null, a text, or another value as people read it and as JSON. */
 export type Cell = null | string | [text: string, json: string];
 

@@ -59,3 +59,13 @@ export function period(range: string | [number, number]): string {
   if (typeof range !== "string") return `${moment(range[0])} to ${moment(range[1], range[0])}`;
   return `The last ${count(parseInt(range), { m: "minute", h: "hour" }[range.at(-1)!] ?? "day").replace(/^1 /, "")}`;
 }
+
+/** zone names the browser's time zone at a time, in which the page shows all times. */
+export function zone(ms: number): string {
+  return new Intl.DateTimeFormat("en-GB", { timeZoneName: "short" }).formatToParts(ms).find((part) => part.type === "timeZoneName")!.value;
+}
+
+/** errorName turns the name of an error code, such as read_timeout, into words. */
+export function errorName(code: string): string {
+  return code.charAt(0).toUpperCase() + code.slice(1).replaceAll("_", " ");
+}

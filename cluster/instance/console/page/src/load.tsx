@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { access, call, inSession, type Size } from "./api";
+import { colourOf } from "./colours";
 import { bytes, clock, cut, messageOf, number } from "./format";
 import { Happened } from "./happened";
 import { type Answer, Card, pollTime, Problem, Progress, Table, useAnswer } from "./parts";
@@ -70,21 +71,24 @@ function Timeline({ past, one, moments, place, openInQuery }: Props & { past: Pa
   const whole = nodes.every((n) => n.covered ?? n.silence === "down");
   const latest = place.range === live ? watched(moments, one?.host_id) : [];
   const range: Span = [place.range === live ? recordedSince(past) : past.from, Math.max(past.to, latest.at(-1)?.at ?? 0, past.from + past.step)];
+  // A node cannot tell that it is down or avoided, so the events of one node include what the others say of it.
+  const told = past.nodes.map((n) => (nodes.includes(n) ? n : { ...n, events: n.events?.filter((e) => e.peer === one?.address) }));
   const scene: Scene = {
-    range, selected: place.selected, events: happenings(nodes), gaps: gapsOf(past, nodes, typeof place.range === "string"),
+    range, selected: place.selected, events: happenings(told), gaps: gapsOf(past, nodes, typeof place.range === "string"),
     // A selection also fixes the range, so that the plots stand still and a link keeps its meaning.
     select: ([from, to]) => go({ range, selected: [Math.floor(from / past.step) * past.step, Math.ceil(to / past.step) * past.step] }),
   };
   return (
     <div class="night">
-      <Plots scene={scene} recorded={recorded(past, nodes)} watched={latest} whole={whole} one={one?.address} />
-      <Happened place={place} scene={scene} openInQuery={openInQuery} />
+      <Plots scene={scene} recorded={recorded(past, nodes)} watched={latest} whole={whole} one={one?.address}
+        nodes={one || place.lines ? undefined : nodes} />
+      <Happened place={place} scene={scene} nodes={nodes} openInQuery={openInQuery} />
     </div>
   );
 }
 
 export function LoadView({ error, ...props }: Props & { error?: string }): VNode {
-  const { range, node: chosen } = props.place;
+  const { range, lines, node: chosen } = props.place;
   const { value: past, error: pastError } = useAnswer(() => call<Past>("past", asked(range)), [String(range)], refreshTime(range));
   const all = props.moments.at(-1)?.nodes;
   if (!all) return <Problem text={error} />;
@@ -104,11 +108,17 @@ export function LoadView({ error, ...props }: Props & { error?: string }): VNode
           </select>
         </label>
         <RangeChoice range={range} />
+        {!one && <label class="plain"><input type="checkbox" checked={!lines} onChange={() => go({ lines: lines ? undefined : "kinds" })} /> A line for each node</label>}
         {past?.nodes.filter((n) => n.silence && shown.some((s) => s.host_id === n.host_id && !s.silence))
           .map((n) => <span class="busy" role="status">The past of {n.address} is missing: {n.silence}</span>)}
         {shown.filter((n) => n.silence).map((n) => <span class="busy" role="status">No figures of {n.address}: {n.silence}</span>)}
         <footer class="faint hint">Same as <code>nodetool vitals</code> and <code>topqueries</code></footer>
       </div>
+      {!one && !lines && (
+        <div class="nodekey" role="group" aria-label="Nodes">
+          {all.map((n) => <button class={colourOf(n.host_id)} title="Show only this node" onClick={() => go({ node: n.host_id })}>{n.address}</button>)}
+        </div>
+      )}
       {past && <Timeline past={past} one={one} {...props} />}
       {active.length > 0 && (
         <Card title="Running compactions" same="nodetool compactionstats">

@@ -9,6 +9,7 @@ import { pollTime, Problem } from "./parts";
 import { link, placeOf } from "./place";
 import { type Handed, QueryView } from "./query";
 import { SchemaView } from "./schema";
+import { StatementView } from "./statement";
 import { StatementsView } from "./statements";
 import "./style.css";
 import { useVitals } from "./vitals";
@@ -44,7 +45,7 @@ function Console({ node }: { node: Node }): VNode {
     <>
       <header class="top">
         <h1><img src="console/icon.svg" alt="" />Helenus</h1>
-        <nav>{views.map((v) => <a href={link(v, place)} aria-current={v === view ? "page" : undefined}>{v}</a>)}</nav>
+        <nav>{views.map((v) => <a href={link(v, { ...place, statement: undefined })} aria-current={v === view ? "page" : undefined}>{v}</a>)}</nav>
         <p class="where faint">{node.cluster} · {vitals.find((n) => n.self)?.address ?? node.address}</p>
         {role && <button onClick={() => void logOut()}>Log out {role}</button>}
       </header>
@@ -54,7 +55,8 @@ function Console({ node }: { node: Node }): VNode {
         {!locked && view === "Schema" && schema}
         {!locked && query}
         {view === "Load" && <LoadView moments={past} error={error} place={place} openInQuery={openInQuery} />}
-        {!locked && view === "Statements" && <StatementsView place={place} openInQuery={openInQuery} />}
+        {!locked && view === "Statements" && !place.statement && <StatementsView place={place} openInQuery={openInQuery} />}
+        {!locked && view === "Statements" && place.statement && <StatementView key={place.statement} place={place} openInQuery={openInQuery} />}
       </main>
     </>
   );

@@ -75,3 +75,8 @@ export function Table({ heads, rows, none }: { heads: string[]; rows: ComponentC
 export function colour(n: number): string {
   return `colour${n % 8}`;
 }
+
+/** Right says how a role gets to see all activity. */
+export function Right(): VNode {
+  return <>To see all, log in as a superuser, or as a role that has <code>SELECT ON system_views.statements</code>.</>;
+}

@@ -4,25 +4,34 @@ import type { Moment, Vitals } from "./vitals";
 
 export interface Asked { address: string; host_id: string; silence?: string }
 
-interface NodeEvent { at: number; kind: string; text: string; peer?: string }
+/** NodeEvent is the type Event of cluster/history. */
+interface NodeEvent { at: number; end?: number; lasts?: boolean; kind: string; text: string; subject?: string; cause?: string; role?: string; peer?: string }
 
 /** NodePast and Past are the types of cluster/instance/insight. */
-export interface NodePast extends Asked { covered?: number[]; metrics?: Record<string, number[]>; gaps?: Span[]; events?: NodeEvent[] }
+export interface NodePast extends Asked { covered?: number[]; metrics?: Record<string, number[]>; gaps?: Span[]; events?: NodeEvent[]; hidden?: number[] }
 export interface Past { from: number; to: number; step: number; nodes: NodePast[] }
 
-/** Point holds the metrics of one node, by their names in cluster/history. A Column has a point for each node that has one at that time. */
+/** Point holds the metrics of one node, by their names in cluster/history. A Column has a point for each node that has one at that time, by its address. */
 export type Point = Record<string, number>;
-export interface Column { at: number; points: Point[] }
+export interface Column { at: number; points: Record<string, Point> }
 
 /** Happening is an event, with all nodes that have told of it. */
 export interface Happening extends NodeEvent { tone: "bad" | "good" | "faint"; nodes: string[] }
 
 export interface Gap { span: Span; address: string }
 
+function pointOf(node: NodePast, step: number): Point {
+  const p = Object.fromEntries(Object.entries(node.metrics!).map(([name, values]) => [name, values[step]!]));
+  return p.disk_size_mib ? { ...p, disk_free_mib: p.disk_size_mib - p.disk_used_mib! } : p;
+}
+
+/** errorGroups names the codes that the metrics timeouts, unavailables and failures add up. Earlier versions know only these three sums. */
+export const errorGroups = { timeouts: ["read_timeout", "write_timeout"], unavailables: ["unavailable"], failures: ["read_failure", "write_failure"] };
+
 export function recorded(past: Past, nodes: NodePast[]): Column[] {
   return Array.from({ length: Math.ceil((past.to - past.from) / past.step) }, (_, i) => ({
     at: Math.min(past.from + (i + 0.5) * past.step, past.to - 1),
-    points: nodes.flatMap<Point>((n) => (n.covered?.[i] ? Object.fromEntries(Object.entries(n.metrics!).map(([name, values]) => [name, values[i]!])) : [])),
+    points: Object.fromEntries(nodes.filter((n) => n.covered?.[i]).map((n) => [n.address, pointOf(n, i)])),
   }));
 }
 
@@ -34,9 +43,12 @@ export function recordedSince(past: Past): number {
 
 function between(last: Vitals, now: Vitals): Point {
   const rate = (total: (v: Vitals) => number): number => ((total(now) - total(last)) * 1000) / (now.at - last.at);
+  const errors = (codes: string[]): number => rate((v) => codes.reduce((sum, code) => sum + (v.errors?.[code] ?? 0), 0));
+  const group = (name: keyof typeof errorGroups): number => (now.errors ? errors(errorGroups[name]) : rate((v) => v[name]));
   return {
+    ...Object.fromEntries(Object.keys(now.errors ?? {}).map((code) => [`errors_${code}`, errors([code])])),
     reads: rate((v) => v.reads.count), writes: rate((v) => v.writes.count),
-    timeouts: rate((v) => v.timeouts), unavailables: rate((v) => v.unavailables), failures: rate((v) => v.failures),
+    timeouts: group("timeouts"), unavailables: group("unavailables"), failures: group("failures"),
     read_p50: 1000 * now.reads.p50, read_p99: 1000 * now.reads.p99, write_p50: 1000 * now.writes.p50, write_p99: 1000 * now.writes.p99,
     heap: now.heap, memtables: now.memtables, request_memory: now.request_memory, memory_limit: now.memory_limit,
     compactions_running: now.compactions.active_compactions?.length ?? 0, compactions_ended: rate((v) => v.compactions.compactions_completed),
@@ -48,10 +60,10 @@ function between(last: Vitals, now: Vitals): Point {
 export function watched(moments: Moment[], only?: string): Column[] {
   return moments.slice(1).map((m, i) => ({
     at: m.nodes.find((n) => n.self)?.vitals?.at ?? m.at,
-    points: m.nodes.flatMap<Point>(({ host_id, vitals: now }) => {
+    points: Object.fromEntries(m.nodes.flatMap(({ address, host_id, vitals: now }) => {
       const last = moments[i]!.nodes.find((n) => n.host_id === host_id)?.vitals;
-      return (!only || only === host_id) && now && last?.started === now.started && last.at < now.at ? between(last, now) : [];
-    }),
+      return (!only || only === host_id) && now && last?.started === now.started && last.at < now.at ? [[address, between(last, now)]] : [];
+    })),
   }));
 }
 
@@ -64,12 +76,14 @@ export function happenings(nodes: NodePast[]): Happening[] {
   const all: Happening[] = [];
   const latest = new Map<string, Happening>();
   for (const e of nodes.flatMap((n) => n.events?.map((e) => ({ ...e, address: n.address })) ?? []).sort((a, b) => a.at - b.at)) {
-    const same = latest.get(e.text);
+    const key = [e.text, e.subject, e.peer ?? e.cause, e.role, e.lasts].join("\n");
+    const same = latest.get(key);
     if (same && e.at - same.at < sameTime && !same.nodes.includes(e.address)) {
       same.nodes = [...same.nodes, e.address].sort();
+      same.end &&= Math.max(same.end, e.end ?? 0);
     } else {
       all.push({ ...e, tone: tones[e.kind] ?? "faint", nodes: [e.address] });
-      latest.set(e.text, all.at(-1)!);
+      latest.set(key, all.at(-1)!);
     }
   }
   return all;
@@ -79,7 +93,7 @@ export function happenings(nodes: NodePast[]): Happening[] {
 export function gapsOf(past: Past, nodes: NodePast[], endsNow: boolean): Gap[] {
   return nodes.flatMap(({ address, silence, gaps = [] }) => {
     if (silence !== "down") return gaps.map((span) => ({ span, address }));
-    const last = happenings(past.nodes).filter((e) => e.peer === address).at(-1);
+    const last = happenings(past.nodes).filter((e) => e.peer === address && (e.kind === "down" || e.kind === "up")).at(-1);
     return (last ? last.kind === "down" : endsNow) ? [{ span: [last?.at ?? past.from, Infinity] as Span, address }] : [];
   });
 }

@@ -1,4 +1,4 @@
-// The page's address holds the range of time, the selection and the chosen node, so that a link shows the same to a colleague.
+// The page's address holds the range of time, the selection and the chosen node or statement, so that a link shows the same to a colleague.
 
 /** Span is a range of time, in milliseconds since 1970. */
 export type Span = [from: number, to: number];
@@ -11,7 +11,7 @@ export const lengths = new Map([["10m", 10 * minute], ["1h", 60 * minute], ["6h"
 /** live is the range that also shows the vitals of every two seconds. */
 export const live = "10m";
 
-export interface Place { range: string | Span; selected?: Span; node?: string }
+export interface Place { range: string | Span; selected?: Span; node?: string; lines?: string; statement?: string }
 
 function spanOf(text: string | null): Span | undefined {
   const [from = NaN, to = NaN] = (text ?? "").split("/").map(Date.parse);
@@ -21,13 +21,14 @@ function spanOf(text: string | null): Span | undefined {
 export function placeOf(hash: string): Place {
   const given = new URLSearchParams(hash.split("?")[1]);
   const range = given.get("range") ?? "";
-  return { range: spanOf(range) ?? (lengths.has(range) ? range : live), selected: spanOf(given.get("selected")), node: given.get("node") ?? undefined };
+  const [node, lines, statement] = ["node", "lines", "statement"].map((name) => given.get(name) ?? undefined);
+  return { range: spanOf(range) ?? (lengths.has(range) ? range : live), selected: spanOf(given.get("selected")), node, lines, statement };
 }
 
 /** link returns the address of a view at a place. */
 export function link(view: string, place: Place): string {
   const text = (v: string | Span): string => (typeof v === "string" ? encodeURIComponent(v) : v.map((t) => new Date(t).toISOString().replace(".000", "")).join("/"));
-  const given = (["range", "selected", "node"] as const).flatMap((name) => (place[name] && place[name] !== live ? `${name}=${text(place[name])}` : []));
+  const given = (["range", "selected", "node", "lines", "statement"] as const).flatMap((name) => (place[name] && place[name] !== live ? `${name}=${text(place[name])}` : []));
   return `#${view.toLowerCase()}${given.length ? "?" : ""}${given.join("&")}`;
 }
 

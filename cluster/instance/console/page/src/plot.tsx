@@ -2,7 +2,8 @@ import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
-import { clock, day, moment } from "./format";
+import { colourOf } from "./colours";
+import { clock, day, moment, zone } from "./format";
 import { Card, colour } from "./parts";
 import type { Gap, Happening } from "./past";
 import type { Span } from "./place";
@@ -14,6 +15,11 @@ const reach = 5;
 /** Scene is what all plots share. */
 export interface Scene { range: Span; selected?: Span; events: Happening[]; gaps: Gap[]; select: (span: Span) => void }
 
+export type Lines = Record<string, (number | null)[]>;
+
+/** ByNode replaces the lines of a plot with one line for each node, by its address. Those lines add up the chosen figures of the legend. */
+export interface ByNode { lines: Lines; chosen: string[]; choose: (name: string) => void }
+
 interface Props {
   title: string;
   /** of says whose figures these are. */
@@ -21,7 +27,8 @@ interface Props {
   scene: Scene;
   /** times are milliseconds since 1970. Each line has a value for each, or null. */
   times: number[];
-  lines: Record<string, (number | null)[]>;
+  lines: Lines;
+  byNode?: ByNode;
   /** A line with this name is dashed and grey. */
   limit?: string;
   show: (value: number) => string;
@@ -62,7 +69,9 @@ function Marks({ scene: { range: [from, to], selected, events, gaps, select } }:
 }
 
 /** Plot draws lines over time. Its legend has the values under the pointer, or the highest of the selection, or the last ones. */
-export function Plot({ title, of, scene, times, lines, limit, show }: Props): VNode {
+export function Plot({ title, of, scene, times, lines, byNode, limit, show }: Props): VNode {
+  const shown = byNode?.lines ?? lines;
+  const names = Object.keys(shown);
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   const current = useRef(scene);
@@ -87,10 +96,10 @@ export function Plot({ title, of, scene, times, lines, limit, show }: Props): VN
         { ...axis, size: 26, gap: 10, space: 64, grid: { show: false }, values: (_, ticks, __, ___, step) => ticks.map((t) => tick(t, step)) },
         { ...axis, size: 76, space: 24, values: (_, ticks) => ticks.map(show) },
       ],
-      series: [{}, ...Object.keys(lines).map((name, i): uPlot.Series => ({
+      series: [{}, ...names.map((name, i): uPlot.Series => ({
         // A value without neighbours has no line, so it gets a dot.
         points: { show: false, size: 4, filter: (u, s) => [...u.data[s]!].flatMap((v, j, all) => (v != null && all[j - 1] == null && all[j + 1] == null ? j : [])) },
-        ...(name === limit ? { stroke: paint("--faint"), width: 1, dash: [6, 4] } : { stroke: paint(`--colour${i}`), width: 2 }),
+        ...(name === limit ? { stroke: paint("--faint"), width: 1, dash: [6, 4] } : { stroke: paint(`--${byNode ? colourOf(name) : colour(i)}`), width: names.length > 8 ? 1 : 2 }),
       }))],
     }, [], element));
     let began: number | undefined;
@@ -108,23 +117,30 @@ export function Plot({ title, of, scene, times, lines, limit, show }: Props): VN
       observer.disconnect();
       drawn.destroy();
     };
-  }, []);
-  useEffect(() => plot.current?.setData([times, ...Object.values(lines)]), [times]);
+  }, [names.join()]);
+  useEffect(() => plot.current?.setData([times, ...Object.values(shown)]), [times, shown]);
   const [at, selected] = [times[pointed ?? -1], scene.selected];
   const told = (values: (number | null)[]): number | null | undefined => {
     if (at !== undefined || !selected) return values.at(pointed ?? -1);
     const within = values.filter((v, i): v is number => v !== null && times[i]! >= selected[0] && times[i]! < selected[1]);
     return within.length ? Math.max(...within) : null;
   };
+  const peak = (values: (number | null)[]): number => (at === undefined && !selected ? Math.max(...values.map(Number)) : (told(values) ?? 0));
+  const [highest] = names.map((name) => ({ name, value: peak(shown[name]!) })).sort((a, b) => b.value - a.value);
   return (
     <Card title={title} tools={<span class="faint scope">{at === undefined ? of : moment(at)}</span>}>
-      <dl class="legend">
+      <dl class={byNode ? "legend choices" : "legend"}>
         {Object.entries(lines).map(([name, values], i) => {
           const value = told(values);
-          return <div class={name === limit ? "limit" : colour(i)}><dt>{name}</dt><dd>{typeof value === "number" ? show(value) : "–"}</dd></div>;
+          const label = byNode ? <button aria-pressed={byNode.chosen.includes(name)} onClick={() => byNode.choose(name)}>{name}</button> : name;
+          return <div class={name === limit ? "limit" : colour(i)}><dt>{label}</dt><dd>{typeof value === "number" ? show(value) : "–"}</dd></div>;
         })}
       </dl>
       <div class="plot" aria-hidden><div ref={box} /><Marks scene={scene} /></div>
+      <p class="under faint scope">
+        {byNode && highest && highest.value > 0 && <span class={colourOf(highest.name)}>Highest: {highest.name}, {show(highest.value)}</span>}
+        <time>{zone(scene.range[1])}</time>
+      </p>
     </Card>
   );
 }

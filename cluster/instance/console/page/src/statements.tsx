@@ -1,36 +1,51 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { access, call, inSession } from "./api";
-import { count, cut, micros, number, period, short } from "./format";
-import { type Answer, Card, Problem, useAnswer } from "./parts";
+import { asViewer } from "./api";
+import { count, errorName, micros, number, period, short } from "./format";
+import { type Answer, Card, Problem, Right, useAnswer } from "./parts";
 import type { Asked } from "./past";
-import { asked, type Place, refreshTime, type Span } from "./place";
+import { asked, link, type Place, refreshTime, type Span } from "./place";
 import { RangeChoice } from "./range";
+import { RunningNow } from "./running";
 
-const columns = {
+export const columns = {
   total_micros: "Total time", calls: "Calls", errors: "Errors", p50_micros: "Median", p99_micros: "99th",
   rows_returned: "Returned", rows_read: "Rows read", tombstones_read: "Tombstones", disk_reads: "Disk reads",
 };
-type Figure = keyof typeof columns;
+export type Figure = keyof typeof columns;
 
 interface Advice { problem: string; evidence: string; fix: string; command?: string }
 
 /** Costed is the type Judged of cql/statements. */
-interface Costed extends Record<Figure, number> { id: string; statement: string; keyspace?: string; role?: string; advice?: Advice[] }
+export interface Costed extends Record<Figure, number> { id: string; statement: string; brief?: string; last_error?: string; keyspace?: string; role?: string; advice?: Advice[] }
 
-interface Top { statements: Costed[]; missing?: Asked[] }
+interface Top { statements: Costed[]; failing?: Costed[]; only_own?: boolean; missing?: Asked[] }
 
 export type OpenInQuery = (text: string) => void;
 
 /** useStatements asks for a range of time, or without one for the totals since each node's start. It never shows another range's answer. */
 function useStatements(range: string | Span | undefined, top: number): Answer<Top> {
   const of = String(range);
-  const ask = async (): Promise<Top & { of: string }> => ({ ...(await (access.logins ? inSession : call)<Top>("statements", { ...(range && asked(range)), top })), of });
+  const ask = async (): Promise<Top & { of: string }> => ({ ...(await asViewer<Top>("statements", { ...(range && asked(range)), top })), of });
   const { value, error } = useAnswer(ask, [of], refreshTime(range ?? "10m"));
   return { value: value?.of === of ? value : undefined, error };
 }
 
-function Advised({ of, openInQuery }: { of: Costed; openInQuery: OpenInQuery }): VNode {
+export function figureOf(s: Costed, figure: Figure): string {
+  return figure.endsWith("micros") ? micros(s[figure]) : short(s[figure]);
+}
+
+/** Named is the text of a statement, as a link to its page. */
+function Named({ of, place }: { of: Costed; place: Place }): VNode {
+  const text = <code>{of.brief ?? of.statement}</code>;
+  return of.id === "0" ? text : <a class="named" href={link("Statements", { ...place, statement: of.id })}>{text}</a>;
+}
+
+function OnlyOwn({ top }: { top?: Top }): VNode | null {
+  return top?.only_own ? <p class="faint">The statements of other roles are hidden from you. <Right /></p> : null;
+}
+
+export function Advised({ of, openInQuery }: { of: Costed; openInQuery: OpenInQuery }): VNode {
   return (
     <>
       {of.advice?.map(({ problem, evidence, fix, command }) => (
@@ -49,21 +64,22 @@ function Share({ of, among, figure }: { of: Costed; among: Costed[]; figure: Fig
   return <div class="share"><i style={{ width: `${(100 * of[figure]) / Math.max(1, ...among.map((s) => s[figure]))}%` }} /></div>;
 }
 
-/** Costliest lists the first few statements of a range of time, beside the plots. */
-export function Costliest({ range, openInQuery }: { range: string | Span; openInQuery: OpenInQuery }): VNode {
-  const { value, error } = useStatements(range, 5);
-  const all = value?.statements.filter((s) => s.id !== "0");
+/** Costliest lists the costliest and the failing statements of a range of time, beside the plots. */
+export function Costliest({ place, openInQuery }: { place: Place; openInQuery: OpenInQuery }): VNode {
+  const { value, error } = useStatements(place.selected ?? place.range, 5);
+  const all = value?.statements.filter((s) => s.id !== "0").concat(value.failing ?? []);
   return (
     <div class="costliest">
       <Problem text={error} />
+      <OnlyOwn top={value} />
       {!all?.length && !error && <p class="faint">{all ? "No statement was recorded in this time." : "Loading …"}</p>}
       {all?.map((s) => (
         <article key={s.id}>
-          <code>{cut(s.statement, 200)}</code>
+          <Named of={s} place={place} />
           <Share of={s} among={all} figure="total_micros" />
           <p class="faint scope">
             {micros(s.total_micros)} in {count(s.calls, "call")} · 99th percentile {micros(s.p99_micros)}{s.role && ` · role ${s.role}`}
-            {s.errors > 0 && <span class="bad"> · {count(s.errors, "error")}</span>}
+            {s.errors > 0 && <span class="bad"> · {count(s.errors, "error")}{s.last_error && ` (${errorName(s.last_error)})`}</span>}
           </p>
           <Advised of={s} openInQuery={openInQuery} />
         </article>
@@ -91,6 +107,8 @@ export function StatementsView({ place, openInQuery }: { place: Place; openInQue
         {value?.missing?.map((n) => <span class="busy" role="status">Missing from {n.address}: {n.silence}</span>)}
       </div>
       <Problem text={error} />
+      <OnlyOwn top={value} />
+      <RunningNow />
       <Card title={totals ? "Since the nodes started" : period(range)} same={`nodetool topqueries${totals ? "" : " --since TIME"}`}
         tools={<input type="search" placeholder="Text, role or advice" aria-label="Search" value={search} onInput={(e) => setSearch(e.currentTarget.value)} />}>
         {all.length === 0 ? <p class="faint">{value ? "No statement was found." : "Loading …"}</p> : (
@@ -105,13 +123,13 @@ export function StatementsView({ place, openInQuery }: { place: Place; openInQue
               {all.slice(0, listed).map((s) => (
                 <tr key={s.id}>
                   <td>
-                    <code>{s.statement}</code> {s.keyspace && !s.statement.includes(`${s.keyspace}.`) && <mark>in {s.keyspace}</mark>} {s.role && <mark>role {s.role}</mark>}
+                    <Named of={s} place={place} /> {s.keyspace && !s.statement.includes(`${s.keyspace}.`) && <mark>in {s.keyspace}</mark>} {s.role && <mark>role {s.role}</mark>}
                     <Share of={s} among={all} figure={order} />
                     <Advised of={s} openInQuery={openInQuery} />
                   </td>
                   {figures.map((f) => (
                     <td class={`number ${!s[f] ? "faint" : f === "errors" ? "bad" : ""}`} data-head={columns[f]} title={f.endsWith("micros") ? undefined : number(s[f])}>
-                      {f.endsWith("micros") ? micros(s[f]) : short(s[f])}
+                      {figureOf(s, f)}
                     </td>
                   ))}
                 </tr>

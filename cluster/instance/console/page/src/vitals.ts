@@ -22,6 +22,7 @@ export interface Vitals {
   timeouts: number;
   unavailables: number;
   failures: number;
+  errors?: Record<string, number>;
   heap: number;
   memtables: number;
   request_memory: number;

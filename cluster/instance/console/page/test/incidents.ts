@@ -83,7 +83,7 @@ async function clickSpike(options: BrowserContextOptions, title: string, metric?
   const [answer] = await Promise.all([page.waitForResponse("**/past"), show(page, "Load")]);
   const past = (await answer.json()) as Past;
   const heights = metric
-    ? recorded(past, past.nodes).map((c) => ({ at: c.at, height: Math.max(0, ...c.points.map((p) => p[metric]!)) }))
+    ? recorded(past, past.nodes).map((c) => ({ at: c.at, height: Math.max(0, ...Object.values(c.points).map((p) => p[metric]!)) }))
     : past.nodes.flatMap((n) => n.gaps ?? []).map(([from, to]) => ({ at: (from + to) / 2, height: to - from }));
   const { at } = heights.reduce((a, b) => (b.height > a.height ? b : a));
   const area = card(page, title).locator(".u-over");
