@@ -47,6 +47,7 @@ func (t *trouble) run() {
 	t.note("  the disks of %v: %s %s, stalled for %v", t.victims, t.disk, t.only, t.stall)
 	for _, n := range t.victims {
 		n.machine.Disk, n.machine.Only, n.machine.Stall = t.disk, t.only, t.stall
+		n.injure(t.kind())
 		n.obey()
 		n.machine.Stall = 0
 	}
@@ -76,6 +77,17 @@ func (t *trouble) run() {
 	})
 }
 
+// kind returns the trouble's key in faultSubjects.
+func (t *trouble) kind() string {
+	switch {
+	case t.stall > 0:
+		return "slow disk"
+	case t.disk == faults.Full || t.disk == faults.NoInodes:
+		return "full disk"
+	}
+	return "failing disk"
+}
+
 // stopsNodes reports whether the commit log fails, for which commit_failure_policy stops a node.
 func (t *trouble) stopsNodes() bool {
 	return t.disk != faults.Full && t.disk != faults.NoInodes && t.stall == 0 && t.only == ""
@@ -87,6 +99,7 @@ func (t *trouble) heal() {
 	for _, n := range t.victims {
 		n.machine.Disk = faults.Sound
 		n.obey()
+		n.cure(t.kind())
 	}
 }
 

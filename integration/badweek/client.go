@@ -20,17 +20,24 @@ var errNotSent = errors.New("no connection")
 
 // session sends statements to the node that the caller names, and never twice. A driver would hide which node gave an
 // answer. It is for one goroutine.
-type session map[string]*client.Conn
+type session map[string]*connection
+
+// connection leads to one process of a node.
+type connection struct {
+	*client.Conn
+	receipts *receipts
+}
 
 func (s session) connect(address string) error {
 	if s[address] != nil {
 		return nil
 	}
 	c, err := client.Dial(context.Background(), address+":9042", client.Options{Timeout: patience})
-	if err != nil {
+	r := receiptsOf(address)
+	if r.note(err); err != nil {
 		return fmt.Errorf("%w: %w", errNotSent, err)
 	}
-	s[address] = c
+	s[address] = &connection{c, r}
 	return nil
 }
 
@@ -50,7 +57,7 @@ func (s session) query(address string, level cql.Consistency, text string) (rows
 			body = wire.AppendLongString(wire.AppendInt(append(body, withPageSize|withPagingState), pageSize), string(state))
 		}
 		res, err := s[address].Do(wire.OpQuery, body)
-		if err != nil {
+		if s[address].receipts.note(err); err != nil {
 			if _, answered := errors.AsType[*cql.Error](err); !answered {
 				s.forget(address)
 			}

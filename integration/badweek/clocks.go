@@ -36,7 +36,11 @@ func (w *week) setClock(n *node, ahead time.Duration) {
 		return
 	}
 	w.note("  the clock of %v is %v ahead", n, ahead)
-	n.machine.Clock = ahead
+	if n.machine.Clock = ahead; ahead != 0 {
+		n.injure("wrong clock")
+	} else {
+		n.cure("wrong clock")
+	}
 	w.load.skewed.Store(true)
 	n.obey()
 }

@@ -100,6 +100,7 @@ func (w *week) putBackOn(n *node) {
 	must(os.Rename(w.folders[n], n.dir))
 	delete(w.folders, n)
 	w.wounded = true
+	n.noteDamage()
 	flags := seeds(w.others(n)...)
 	w.launch(n, flags...)
 	if refusal := w.admit(n); refusal != "" {
@@ -138,6 +139,7 @@ func (w *week) emptyLog() {
 	} else {
 		w.end(n, syscall.SIGKILL)
 		w.wounded = true
+		n.noteDamage()
 	}
 	segments, err := filepath.Glob(filepath.Join(n.dir, "commitlog", "*"))
 	must(err)
@@ -168,6 +170,7 @@ func (w *week) damage() {
 		must(os.Remove(name)) // a snapshot may have a link to it
 		must(os.WriteFile(name, data, 0o600))
 		w.wounded = true
+		n.noteDamage()
 	}
 	w.start(n)
 	check()
@@ -194,6 +197,9 @@ func (w *week) damageIndex() {
 	}
 	files, err := filepath.Glob(filepath.Join(n.dir, keyspaceFolder, "plain-*", "*-Attached.db"))
 	must(err)
+	if len(files) > 0 {
+		n.noteDamage()
+	}
 	for _, name := range files {
 		if err := w.spoil(name); !errors.Is(err, fs.ErrNotExist) { // a compaction may remove it
 			must(err)

@@ -159,6 +159,7 @@ func (f *fleet) admit(n *node) (refusal string) {
 		panic(faultf(wrong, "%v had the host id %s, and now has %s", n, n.id, info.ID))
 	}
 	n.id = info.ID
+	n.cure("outage")
 	n.obey() // a program that takes no faults must not pass
 	if !slices.Contains(f.members, n) {
 		f.members = append(f.members, n)

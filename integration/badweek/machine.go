@@ -69,6 +69,7 @@ func (n *node) obey() {
 func (n *node) cutPower(seed uint64) (changed []string) {
 	o := n.machine
 	o.Cut = seed
+	n.injure("outage")
 	a, err := n.wires.give(o)
 	if err != nil {
 		panic(faultf(wrong, "%v has ended before the power cut (%v): %s", n, err, n.said(3)))

@@ -17,6 +17,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -46,6 +47,7 @@ func main() {
 	flag.StringVar(&c.dir, "dir", "", "where the nodes keep their files; a file system in memory is fastest")
 	flag.IntVar(&c.jobs, "jobs", 8*runtime.NumCPU(), "how many weeks run at once; too many slow each other down")
 	flag.DurationVar(&c.shrinkFor, "shrink", 10*time.Minute, "how long to look for a shorter sequence of the first failure")
+	flag.BoolVar(&c.events, "events", false, "compare the injected faults with the events in the nodes' histories")
 	flag.BoolVar(&c.failFast, "failfast", false, "break off all weeks after a failure")
 	flag.DurationVar(&patience, "patience", patience, "how long anything may take before it counts as stuck")
 	flag.Parse()
@@ -125,6 +127,7 @@ func (c *campaign) run(seeds []uint64, planOf func(seed uint64) plan) error {
 		failures []*failure
 		passed   int
 		sum      tally
+		audit    = map[string]int{}
 		group    errgroup.Group
 	)
 	ctx, enough := context.WithCancel(context.Background())
@@ -146,6 +149,9 @@ func (c *campaign) run(seeds []uint64, planOf func(seed uint64) plan) error {
 			}
 			mu.Lock()
 			defer mu.Unlock()
+			for what, n := range res.audit {
+				audit[what] += n
+			}
 			sum = tally{sum.acked + res.tally.acked, sum.cut + res.tally.cut, sum.failed + res.tally.failed, sum.turnedAway + res.tally.turnedAway}
 			if res.fault != nil {
 				failures = append(failures, &failure{seed, p[:cmp.Or(res.steps, 1)], res})
@@ -153,12 +159,18 @@ func (c *campaign) run(seeds []uint64, planOf func(seed uint64) plan) error {
 			} else {
 				passed++
 				fmt.Fprintf(c.out, "ok   seed %d\n", seed)
+				if res.untold > 0 {
+					fmt.Fprintf(c.out, "     %d faults have no event: see the diary in %s\n", res.untold, res.dir)
+				}
 			}
 			return nil
 		})
 	}
 	_ = group.Wait()
 	fmt.Fprintf(c.out, "%d of %d weeks passed in %.0f s; %v\n", passed, passed+len(failures), time.Since(begun).Seconds(), sum)
+	for _, what := range slices.Sorted(maps.Keys(audit)) {
+		fmt.Fprintf(c.out, "%7d %s\n", audit[what], what)
+	}
 	if len(failures) == 0 {
 		return nil
 	}

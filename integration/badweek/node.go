@@ -33,6 +33,8 @@ type node struct {
 	// machine is the state of the clock and the disk, which outlasts a process.
 	machine faults.Order
 
+	injuries []*injury
+
 	wires   wires
 	process *os.Process // nil while the node is meant to be down
 	ended   chan struct{}
@@ -47,6 +49,7 @@ func (n *node) up() bool { return n.process != nil }
 // launch starts the process and does not wait for it.
 func (n *node) launch(program string, env, flags []string) {
 	must(os.RemoveAll(n.dir + ".ready"))
+	receiptsAt.Delete(n.address)
 	out, err := os.OpenFile(n.dir+".log", os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	must(err)
 	defer out.Close()
@@ -115,6 +118,7 @@ func (n *node) end(s syscall.Signal) {
 	if n.hasEnded() {
 		panic(faultf(wrong, "%v ended by itself: %s", n, n.said(3)))
 	}
+	n.injure("outage")
 	_ = n.process.Signal(s)
 	select {
 	case <-n.ended:
@@ -144,11 +148,16 @@ func (n *node) call(verb string, arguments, answer any) error {
 
 // callAt runs a verb of nodetool on the node at an address.
 func callAt(ctx context.Context, address, verb string, arguments, answer any) error {
+	return post(ctx, address, "v1/"+verb, arguments, answer)
+}
+
+// post sends JSON to a path of the admin port.
+func post(ctx context.Context, address, path string, arguments, answer any) error {
 	body, err := json.Marshal(arguments)
 	if err != nil {
 		return err
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://%s:%d/v1/%s", address, admin.DefaultPort, verb), bytes.NewReader(body))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://%s:%d/%s", address, admin.DefaultPort, path), bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -162,7 +171,7 @@ func callAt(ctx context.Context, address, verb string, arguments, answer any) er
 		return err
 	}
 	if res.StatusCode != http.StatusOK {
-		return fmt.Errorf("nodetool %s on %s: %s", verb, address, bytes.TrimSpace(body))
+		return fmt.Errorf("%s on %s: %s", path, address, bytes.TrimSpace(body))
 	}
 	if answer == nil {
 		return nil

@@ -38,7 +38,7 @@ func (w *week) sickLink() {
 			n.obey()
 		}
 	}
-	w.endure(nodes[0], func(length time.Duration) {
+	w.endure(nodes[0], "sick link", func(length time.Duration) {
 		set(link)
 		time.Sleep(length)
 		set(sicknet.Fault{})
@@ -53,7 +53,7 @@ func (w *week) sickDisk() {
 		n.tool("flush", admin.Names{}) // the cache has no page of the new files, so reads need the disk
 	}
 	w.note("  the disk of %v is sick: %+v", n, delays)
-	w.endure(n, func(length time.Duration) {
+	w.endure(n, "slow disk", func(length time.Duration) {
 		n.machine.Delays = delays
 		n.obey()
 		time.Sleep(length)
@@ -66,7 +66,7 @@ func (w *week) sickDisk() {
 func (w *week) stutter() {
 	n := w.anyNode()
 	w.note("  %v stutters", n)
-	w.endure(n, func(length time.Duration) {
+	w.endure(n, "pause", func(length time.Duration) {
 		for length > 0 {
 			stopped, running := time.Duration(200+w.rand.IntN(3000))*time.Millisecond, time.Duration(w.rand.IntN(2000))*time.Millisecond
 			if err := freeze(n.process, stopped); !n.hasEnded() {
@@ -82,7 +82,7 @@ func (w *week) stutter() {
 //
 // The load sends one statement at a time, so a statement that hangs on the sick node would hold up all others. That is why it mostly spares the sick
 // node until the node has had the time to notice its fault.
-func (w *week) endure(sick *node, suffer func(length time.Duration)) {
+func (w *week) endure(sick *node, kind string, suffer func(length time.Duration)) {
 	length := time.Duration(6000+w.rand.IntN(3000)) * time.Millisecond
 	spared := pick(w.rand, []time.Duration{0, length / 2, 3 * length / 4})
 	all := w.load.addresses.Load()
@@ -108,7 +108,9 @@ func (w *week) endure(sick *node, suffer func(length time.Duration)) {
 			w.note("  %v: %s: %v", c.node, change, c.send(change))
 		})
 	}
+	sick.injure(kind)
 	suffer(length)
+	sick.cure(kind)
 	healed.Store(true)
 	w.note("  %v is healed", sick)
 	w.settle()

@@ -41,6 +41,8 @@ type week struct {
 	// unrestored says that the last backup is still to be tried.
 	unrestored bool
 	comments   int
+	// audit counts the errors and faults that were compared with what the nodes tell of them.
+	audit map[string]int
 
 	// crowded says that simulated operators take extra steps concurrently with the steps of the plan. colleagues waits for the goroutines
 	// of these operators.
@@ -53,7 +55,10 @@ type result struct {
 	fault *fault // nil if it passed
 	steps int    // how many were begun
 	tally tally
-	// dir has the diary and the nodes' logs and folders, if the week failed.
+	audit map[string]int
+	// untold counts the injected faults that have no event.
+	untold int
+	// dir has the diary and the nodes' logs and folders, if the week failed or has such faults.
 	dir string
 }
 
@@ -64,6 +69,8 @@ type runner struct {
 	dir string
 	// pace is the pause between two operations of the load.
 	pace time.Duration
+	// events says whether the faults are compared with the events. That makes each week wait until all its states have ended.
+	events bool
 }
 
 // run carries out a plan. It begins no step after ctx has ended.
@@ -98,12 +105,16 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 				return
 			}
 			res.steps, w.downgrades = i+1, slices.ContainsFunc(p[i+1:], func(s step) bool { return s.kind.name == "downgrade" })
-			w.take(i+1, s)
+			if w.take(i+1, s); r.events {
+				w.matchEvents()
+			}
 			if i == 0 {
 				application.Go(func() { w.load.run(r.pace, stop) })
 			}
 		}
-		w.take(len(p)+1, step{kind: &closing})
+		if w.take(len(p)+1, step{kind: &closing}); r.events {
+			res.untold = w.closeEvents()
+		}
 	})
 	close(stop)
 	if first := w.load.fault.Load(); first != nil {
@@ -123,7 +134,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 	w.colleagues.Wait()
 	w.session.close()
 	w.load.session.close()
-	if res.tally, res.dir = w.load.tally, dir; res.fault == nil {
+	if res.tally, res.audit, res.dir = w.load.tally, w.audit, dir; res.fault == nil && res.untold == 0 {
 		_ = os.RemoveAll(dir)
 	}
 	return res
@@ -171,7 +182,7 @@ func newWeek(f *fleet, seed uint64) *week {
 	}
 	return &week{
 		fleet: f, tables: t, load: l, session: session{}, commitSync: commitSync, autoSnapshot: autoSnapshot,
-		copies: map[string]int{firstDC: 3}, folders: map[*node]string{}, crowded: seed%2 == 1,
+		copies: map[string]int{firstDC: 3}, folders: map[*node]string{}, crowded: seed%2 == 1, audit: map[string]int{},
 	}
 }
 
@@ -201,6 +212,7 @@ func (w *week) take(number int, s step) {
 	w.note("  check")
 	w.load.burst(10)
 	w.check()
+	w.checkErrors()
 }
 
 func (w *week) step() int { return int(w.load.step.Load()) }
