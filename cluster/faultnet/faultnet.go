@@ -75,7 +75,7 @@ func (c *Network) pluggedLocked() bool {
 	}
 }
 
-// Slow delays incoming data by d. Data that is already delayed arrives at once.
+// Slow delays incoming data by d, whatever their amount. Data that is already delayed arrives at once.
 func (c *Network) Slow(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,7 +103,7 @@ func (c *Network) Cut() {
 
 // Dial connects to a peer. While traffic is stopped, it waits until Plug is called or ctx ends.
 func (c *Network) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	if !c.delay(ctx.Done()) || !c.wait(ctx.Done()) {
+	if !c.arrival().await(ctx.Done()) || !c.wait(ctx.Done()) {
 		return nil, cmp.Or(context.Cause(ctx), net.ErrClosed)
 	}
 	nc, err := c.dial(ctx, network, address)
@@ -130,27 +130,6 @@ func (c *Network) wait(end <-chan struct{}) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.cut
-}
-
-// This method waits for the time that the method Slow has set, or until Slow is called again. It returns false if the channel "end" is
-// closed before the wait is over.
-func (c *Network) delay(end <-chan struct{}) bool {
-	c.mu.Lock()
-	d, turned := c.slow, c.turned
-	c.mu.Unlock()
-	if d <= 0 {
-		return true
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-turned:
-		return true
-	case <-end:
-		return false
-	}
 }
 
 // This method makes the faults of this Network apply to the connection nc. If Cut was called, it closes the connection and returns an
@@ -187,15 +166,11 @@ type conn struct {
 	faultnet *Network
 	once     sync.Once
 	closed   chan struct{}
-}
 
-// Read implements net.Conn.
-func (x *conn) Read(b []byte) (int, error) {
-	n, err := x.Conn.Read(b)
-	if n > 0 && !x.faultnet.delay(x.closed) || !x.faultnet.wait(x.closed) {
-		return 0, net.ErrClosed
-	}
-	return n, err
+	// These fields belong to the goroutine that reads. The channel "ahead" is nil unless readAhead supplies the data, and "rest" is what
+	// Read has not yet returned of the last piece.
+	ahead chan piece
+	rest  []byte
 }
 
 // Write implements net.Conn.
