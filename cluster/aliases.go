@@ -6,6 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/part/feedhost"
 	"github.com/helenusdb/helenus/cluster/internal/part/repair"
 	"github.com/helenusdb/helenus/cluster/internal/part/report"
+	"github.com/helenusdb/helenus/cluster/internal/part/rewind"
 	"github.com/helenusdb/helenus/cluster/internal/part/tableops"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -54,3 +55,9 @@ var ErrUnknownQuestion = report.ErrUnknownQuestion
 func SpansOf(p *ring.Placement, host schema.UUID, by token.Partitioner) []admin.Span {
 	return tableops.SpansOf(p, host, by)
 }
+
+// Checkpoint is a state to which a database for tests can return.
+type Checkpoint = rewind.Checkpoint
+
+// Rewinders holds the field Rewind of all nodes of a database for tests.
+type Rewinders = rewind.Members

@@ -35,6 +35,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/part/proxy"
 	"github.com/helenusdb/helenus/cluster/internal/part/repair"
 	"github.com/helenusdb/helenus/cluster/internal/part/report"
+	"github.com/helenusdb/helenus/cluster/internal/part/rewind"
 	"github.com/helenusdb/helenus/cluster/internal/part/schemachange"
 	"github.com/helenusdb/helenus/cluster/internal/part/tableops"
 	"github.com/helenusdb/helenus/cluster/internal/part/truncation"
@@ -125,6 +126,7 @@ type Node struct {
 	Sampling      *sampling.Service
 	Inspector     *Inspector
 	Feeds         *feedhost.Host
+	Rewind        *rewind.Member
 
 	facts atomic.Pointer[Facts]
 	// resolving lets closePeers wait for the goroutine that runs followSeeds.

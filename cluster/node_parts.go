@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/part/proxy"
 	"github.com/helenusdb/helenus/cluster/internal/part/repair"
 	"github.com/helenusdb/helenus/cluster/internal/part/report"
+	"github.com/helenusdb/helenus/cluster/internal/part/rewind"
 	"github.com/helenusdb/helenus/cluster/internal/part/schemachange"
 	"github.com/helenusdb/helenus/cluster/internal/part/tableops"
 	"github.com/helenusdb/helenus/cluster/internal/part/truncation"
@@ -181,6 +182,9 @@ func (n *Node) assembleUpkeep() {
 		Life: n.life, Self: n.self, Cluster: n.view, Meta: n.meta, Net: n.net, Peers: n.peers, Clock: n.clock,
 		UUIDs: n.uuids, Engine: n.engine, Coordinator: n.coord, Health: n.Health, Members: n.Members, Schemas: n.Schemas,
 		FeedSinks: n.opts.FeedSinks, Log: n.opts.Log, Memory: n.opts.Storage.Memory, Partitioner: n.opts.Partitioner,
+	})
+	n.Rewind = rewind.New(rewind.Options{
+		Cluster: n.view, Engine: n.engine, Replica: n.replica, Coordinator: n.coord, Events: n.events, Feeds: n.Feeds, Schemas: n.Schemas, Views: n.Views,
 	})
 	n.Refills = lostrows.New(lostrows.Options{
 		Life: n.life, Self: n.self, Cluster: n.view, Meta: n.meta, Net: n.net, Peers: n.peers, Engine: n.engine,

@@ -21,25 +21,29 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/localring"
+	"github.com/helenusdb/helenus/cluster/testdb"
 )
 
-// maxNodes is how many nodes a cluster may have.
-const maxNodes = 9
-
-// patience is the timeout for starting a node. It is long enough for a busy machine.
+// patience is the timeout for starting a node, and for any other wait. It is long enough for a busy machine.
 const patience = time.Minute
 
 // Option is an option for Start.
 type Option func(*options)
 
 type options struct {
-	nodes    int
-	settings map[string]string
+	nodes       *int // nil if the test has not given the number
+	datacenters []testdb.Datacenter
+	settings    map[string]string
 }
 
 // Nodes makes a cluster of n nodes, up to 9, at 127.0.0.1, 127.0.0.2 and so on. On a machine without these
 // addresses, such as a Mac, all nodes are at 127.0.0.1, each with a port of its own.
-func Nodes(n int) Option { return func(o *options) { o.nodes = n } }
+func Nodes(n int) Option { return func(o *options) { o.nodes = &n } }
+
+// Datacenter adds a data center with the given number of nodes. It takes the place of Nodes. Without this option, all nodes are in datacenter1.
+func Datacenter(name string, nodes int) Option {
+	return func(o *options) { o.datacenters = append(o.datacenters, testdb.Datacenter{Name: name, Nodes: nodes}) }
+}
 
 // Setting sets a cassandra.yaml setting on all nodes, as in Setting("authenticator", "PasswordAuthenticator").
 func Setting(name, value string) Option { return func(o *options) { o.settings[name] = value } }
@@ -58,7 +62,7 @@ var fixed = func() map[string]string {
 
 // Cluster is the set of nodes that a test has started.
 type Cluster struct {
-	ring  *localring.Ring
+	db    *testdb.DB
 	nodes []*Node
 	t     testing.TB
 	// This flag is set when the test has ended. No failure may be reported to t after that.
@@ -76,35 +80,41 @@ func (c *Cluster) failed(what string, err error) {
 // subtests have ended. They write their log to the test's log. If they cannot be started, Start ends the test with t.Fatal.
 func Start(t testing.TB, with ...Option) *Cluster {
 	t.Helper()
-	o := options{nodes: 1, settings: map[string]string{}}
+	o := options{settings: map[string]string{}}
 	for _, f := range with {
 		f(&o)
 	}
-	if o.nodes < 1 || o.nodes > maxNodes {
-		t.Fatalf("helenustest: a cluster has 1 to %d nodes, not %d", maxNodes, o.nodes)
+	nodes := 0
+	if o.nodes != nil {
+		if nodes = *o.nodes; nodes < 1 || nodes > testdb.MaxNodes {
+			t.Fatalf("helenustest: a cluster has 1 to %d nodes, not %d", testdb.MaxNodes, nodes)
+		}
 	}
 	out := &output{to: t.Output()}
-	ring, err := localring.New(localring.Options{
-		Nodes: o.nodes, Alone: o.nodes == 1, Log: slog.New(instance.AtLeast(leastLevel(t), instance.NewLogHandler(out))),
+	db, err := testdb.New(localring.Options{
+		Nodes: nodes, Log: slog.New(instance.AtLeast(leastLevel(t), instance.NewLogHandler(out))),
 		Set: func(cfg *config.Config) error { return cfg.SetByName(o.settings, fixed) },
-	})
+	}, o.datacenters)
 	if err != nil {
 		t.Fatalf("helenustest: %v", err)
 	}
-	c := &Cluster{ring: ring, t: t}
+	c := &Cluster{db: db, t: t}
 	t.Cleanup(func() {
+		if t.Failed() {
+			db.LogRefused()
+		}
 		out.end() // do not log the shutdown
 		c.ended.Store(true)
-		if err := ring.Kill(); err != nil {
+		if err := db.Ring.Kill(); err != nil {
 			t.Errorf("helenustest: %v", err)
 		}
 	})
-	for _, x := range ring.Nodes {
+	for _, x := range db.Nodes {
 		c.nodes = append(c.nodes, &Node{x, c})
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	if err := ring.Start(ctx); err != nil {
+	if err := db.Ring.Start(ctx); err != nil {
 		t.Fatalf("helenustest: %v", err)
 	}
 	return c
@@ -128,7 +138,7 @@ func (c *Cluster) Node(i int) *Node { return c.nodes[i] }
 // Node is one node of a cluster. Its methods may be called from any goroutine. They fail the test on an error, and do nothing after the
 // test has ended.
 type Node struct {
-	node    *localring.Node
+	node    *testdb.Node
 	cluster *Cluster
 }
 
@@ -138,26 +148,27 @@ func (n *Node) Address() string { return n.node.Address().String() }
 // Kill ends the node as when its process is killed. Clients and other nodes lose their connections, and cannot make new ones.
 func (n *Node) Kill() { n.cluster.failed("killing "+n.Address(), n.node.Kill()) }
 
-// Revive starts a killed node again, with its data. It returns when clients can connect and the other nodes see the node as up.
+// Revive starts a killed node again, with its data. It returns when clients can connect and the other nodes see the node as up. It
+// also waits up to five seconds for the drivers that have lost their connections to the node.
 func (n *Node) Revive() {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	n.cluster.failed("reviving "+n.Address(), n.cluster.ring.Revive(ctx, n.node))
+	n.cluster.failed("reviving "+n.Address(), n.node.Revive(ctx))
 }
 
 // CutOff cuts the connections between the node and the other nodes, as when a cable is pulled. Clients still reach it. The other nodes notice
 // after some seconds.
-func (n *Node) CutOff() { n.node.CutOff() }
+func (n *Node) CutOff() { n.node.Disturb().CutOff() }
 
 // Slow delays everything that clients and other nodes send to the node by d, from now on.
-func (n *Node) Slow(d time.Duration) { n.node.Slow(d) }
+func (n *Node) Slow(d time.Duration) { n.node.Disturb().Slow(d) }
 
 // SlowLink delays everything that the other nodes send to the node by d, from now on. In a ring of three or more, a node whose link takes
 // over 200 ms counts as sick after a few seconds. If its requests time out, it sends such requests to the other nodes.
-func (n *Node) SlowLink(d time.Duration) { n.node.SlowLink(d) }
+func (n *Node) SlowLink(d time.Duration) { n.node.Disturb().SlowLink(d) }
 
 // SlowDisk delays each read, write and sync of the node's files by d, from now on. A node whose disk takes a second or more counts as sick.
-func (n *Node) SlowDisk(d time.Duration) { n.node.SlowDisk(d) }
+func (n *Node) SlowDisk(d time.Duration) { n.node.Disturb().SlowDisk(d) }
 
 // Heal undoes CutOff, Slow, SlowLink and SlowDisk.
 func (n *Node) Heal() { n.node.Heal() }

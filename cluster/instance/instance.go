@@ -24,6 +24,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/sinks"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration"
+	"github.com/helenusdb/helenus/cql/intercept"
+	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/internal/socket"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -61,6 +63,8 @@ type Options struct {
 	// Wall replaces the machine's wall clock, and Disk wraps the node's file system. Tests use both to inject faults.
 	Wall func() time.Time
 	Disk func(vfs.FS) vfs.FS
+	// Interceptor is set only for a node of a database for tests.
+	Interceptor *intercept.Interceptor
 	// Kafka returns the connector of a sink in feed_sinks. If it is nil, the setting must have no sink that is Kafka.
 	Kafka func(*sinks.Settings) feed.Connector
 	// Name translates a command-line flag into the name that the caller uses for the same option. Error messages show that name. If Name
@@ -223,6 +227,12 @@ func (r *Instance) ConsoleURL() string {
 
 // Failed receives an error if the CQL server stops unexpectedly.
 func (r *Instance) Failed() <-chan error { return r.native.failed }
+
+// Clients returns the connections of the CQL server.
+func (r *Instance) Clients() []server.Client { return r.native.clients() }
+
+// ForgetRoles empties the caches of roles and permissions.
+func (r *Instance) ForgetRoles() { r.native.roles.Forget() }
 
 // Inside begins to serve clients that are in this process.
 func (r *Instance) Inside() *Insider { return r.native.inside() }

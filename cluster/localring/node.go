@@ -53,6 +53,12 @@ func (x *Node) Inside() (inside *instance.Insider) {
 	return inside
 }
 
+// Instance returns the running node, or nil if the node is down.
+func (x *Node) Instance() (running *instance.Instance) {
+	x.with(func() { running = x.run.Instance })
+	return running
+}
+
 // Datacenter returns the name of the node's data center.
 func (x *Node) Datacenter() string { return x.cfg.DC }
 

@@ -28,9 +28,15 @@ var allowedImports = map[string]string{
 	"internal/harness/site": "cluster/admin cluster/instance cluster/instance/config cluster/localring internal/testutil/spareport cmd/helenus/nodetool " +
 		"cql/client internal/harness",
 
-	"helenustest": "cluster/instance cluster/instance/config cluster/localring",
+	"helenustest": "cluster/instance cluster/instance/config cluster/localring cluster/testdb cql/intercept",
 
-	"cmd/helenus/internal/testserver": "cluster/instance cluster/instance/config cluster/localring cmd/helenus/internal/cqlsh cql storage/vfs",
+	"cluster/testdb": "cluster cluster/instance cluster/instance/config cluster/localring cql/intercept cql/server",
+	"cluster/internal/part/rewind": "cluster/feed cluster/internal/coordinator cluster/internal/needs cluster/internal/part/feedhost " +
+		"cluster/internal/part/schemachange cluster/internal/part/viewbuild cluster/internal/replica cluster/internal/ringview " +
+		"cluster/internal/tableevents cluster/metadata cql/schema storage",
+	"cql/intercept": "cql cql/schema",
+
+	"cmd/helenus/internal/testserver": "cluster/instance cluster/instance/config cluster/localring cluster/testdb cmd/helenus/internal/cqlsh cql cql/intercept storage/vfs",
 
 	"cmd/helenus": "cluster/instance/insight cluster/instance/protections cluster cluster/admin cluster/foreign cluster/instance cluster/instance/config cluster/localring cluster/metadata " +
 		"cluster/migration cmd/helenus/fql cmd/helenus/internal/backup cmd/helenus/internal/cqlsh cmd/helenus/internal/loader " +
@@ -74,7 +80,7 @@ var allowedImports = map[string]string{
 	"planner/impact":           "cql/schema cql/statements cql/types parser planner",
 
 	"cluster/localring": "cluster/faultnet cluster/instance cluster/instance/config storage/vfs",
-	"cluster/instance": "cql/statements internal/socket storage/commitlog cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
+	"cluster/instance": "cql/intercept cql/statements internal/socket storage/commitlog cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
 		"cluster/internal/seeds cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
 		"cql/certs cql/guardrail internal/latency cql/schema cql/server internal/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
@@ -96,7 +102,7 @@ var allowedImports = map[string]string{
 		"cluster/internal/part/gossiper " +
 		"cluster/internal/part/handoff cluster/internal/part/healthwatch cluster/internal/part/lostrows cluster/internal/part/membership " +
 		"cluster/internal/part/proxy cluster/internal/part/repair cluster/internal/part/report cluster/internal/part/schemachange " +
-		"cluster/internal/part/tableops cluster/internal/part/truncation cluster/internal/part/txhost cluster/internal/part/viewbuild " +
+		"cluster/internal/part/rewind cluster/internal/part/tableops cluster/internal/part/truncation cluster/internal/part/txhost cluster/internal/part/viewbuild " +
 		"cluster/internal/peerevents cluster/internal/refill cluster/internal/replica cluster/internal/ringview cluster/internal/sampling " +
 		"cluster/internal/tableevents cluster/internal/tracing cluster/internal/transaction cluster/messaging cluster/metadata " +
 		"cluster/ring cluster/stream cluster/system cql cql/schema cql/token planner/exec storage storage/compaction storage/crypt " +
@@ -234,7 +240,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/paxos":  "cql/schema",
 	"cluster/ring":            "cql cql/schema cql/token",
 
-	"planner/session": "cql/auth cql cql/audit cql/guardrail internal/latency cql/schema cql/server cql/token cql/wire parser parser/ast planner " +
+	"planner/session": "cql/intercept cql/auth cql cql/audit cql/guardrail internal/latency cql/schema cql/server cql/token cql/wire parser parser/ast planner " +
 		"planner/access planner/exec planner/function planner/impact storage/request cql/statements",
 	"planner/access":               "cql/statements cql cql/auth internal/latency cql/schema cql/token cql/types parser parser/ast planner planner/exec",
 	"planner/exec":                 "cql cql/guardrail internal/latency cql/schema cql/token cql/types planner planner/function storage/request storage/row",

@@ -25,6 +25,9 @@ func (k *call) serveBatch() {
 	}
 	k.options(p)
 	k.countBatch()
+	if k.interception != nil && k.intercepted(conditionalBatch) {
+		return
+	}
 	k.h.o.Scheduler.NoteShort(k.r.Arrived)
 	k.h.counters.regular.Add(1)
 	k.out.st, k.out.skip = conditionalBatch, false

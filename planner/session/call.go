@@ -65,6 +65,9 @@ type call struct {
 	st    *statement
 	parts []*statement
 	space string
+
+	// interception is nil unless the handler has an Interceptor.
+	interception *interception
 }
 
 func newCall(h *Handler) *call {
@@ -97,7 +100,9 @@ func (k *call) finish(err error) {
 		if l := k.h.recording.Load().Audit; l != nil {
 			k.auditFailure(l, err)
 		}
-		k.r.ErrorOf(k.countFailedCall(err), err)
+		if k.interception == nil || !k.answeredByTest(err) {
+			k.r.ErrorOf(k.countFailedCall(err), err)
+		}
 	}
 	k.endTrace()
 	k.drop()
@@ -159,6 +164,7 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 		}
 	}
 	switch {
+	case k.interception != nil && k.intercepted(st):
 	case k.h.heavy(st) || st.large.has(k.c):
 		k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerLarge(st, prepared, p)) })
 	case k.h.waits(st) || k.h.cold(st):

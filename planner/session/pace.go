@@ -68,6 +68,7 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) (e
 	}
 	if errors.Is(err, errTooLong) {
 		k.tab.Rewind(mark)
+		k.countReadsAnew()
 		k.out.reset(k)
 		k.env.Guard.Rewind(0)
 	}

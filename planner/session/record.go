@@ -19,13 +19,19 @@ type Recording struct {
 	Queries *audit.QueryLog
 	// TraceProbability is the share of requests that are traced although their clients have not asked for it.
 	TraceProbability float64
+
+	// wantsResults is true if a log or an interceptor must learn of each result.
+	wantsResults bool
 }
 
 // Recording returns how requests are recorded.
 func (h *Handler) Recording() Recording { return *h.recording.Load() }
 
 // SetRecording changes how requests are recorded.
-func (h *Handler) SetRecording(r Recording) { h.recording.Store(&r) }
+func (h *Handler) SetRecording(r Recording) {
+	r.wantsResults = r.Audit != nil || r.Queries != nil || h.o.Interceptor != nil
+	h.recording.Store(&r)
+}
 
 // AuditLogin records a login, which has failed unless err is nil.
 func (h *Handler) AuditLogin(c *server.Conn, user string, err error) {
@@ -48,6 +54,17 @@ func (h *Handler) sampled() bool {
 
 // reply sends a result. It records the request first, so that the logs have a client's requests in order.
 func (k *call) reply(body []byte) {
+	if k.counting.entry != nil {
+		k.count(false)
+	}
+	if k.h.recording.Load().wantsResults && k.recordResult() {
+		return
+	}
+	k.r.Reply(wire.OpResult, body)
+}
+
+// recordResult records a request that has succeeded. It returns true if a test has replaced the result with an error.
+func (k *call) recordResult() (answered bool) {
 	r := k.h.recording.Load()
 	if r.Audit != nil {
 		k.auditSuccess(r.Audit)
@@ -55,10 +72,7 @@ func (k *call) reply(body []byte) {
 	if r.Queries != nil && k.r.Opcode != wire.OpPrepare {
 		k.logQuery(r.Queries)
 	}
-	if k.counting.entry != nil {
-		k.count(false)
-	}
-	k.r.Reply(wire.OpResult, body)
+	return k.interception != nil && k.answeredByTest(nil)
 }
 
 func (k *call) void() { k.reply(wire.AppendVoid(k.r.Begin())) }

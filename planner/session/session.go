@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/audit"
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/intercept"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/statements"
@@ -86,6 +87,8 @@ type Options struct {
 	Known func(ctx context.Context, keyspace string, patience time.Duration) impact.Known
 	// RoleDropped, unless nil, is called after DROP ROLE.
 	RoleDropped func(ctx context.Context, name string)
+	// Interceptor lets a test watch and disturb the statements. It is nil on an ordinary node.
+	Interceptor *intercept.Interceptor
 }
 
 // TraceStart describes the request to be traced. Client is an address without a port.
@@ -143,6 +146,9 @@ func New(o Options) *Handler {
 		prepared: newCache[[16]byte](o.PreparedBytes), plans: newCache[string](o.PlanBytes), manyCores: runtime.GOMAXPROCS(0) > 1,
 		node: planner.Env{Partitioner: o.Partitioner, Functions: exec.FunctionEnv(o.Backend)},
 	}
+	if o.Interceptor != nil {
+		followClock(h.node.Functions, &o.Interceptor.Clock)
+	}
 	h.statistics = statements.NewTable()
 	h.peers, _ = o.Backend.(exec.PagingPeers)
 	h.slow.lines = rate.NewLimiter(slowPerSecond, slowBurst)
@@ -155,7 +161,11 @@ func (h *Handler) NewConn(c *server.Conn) server.ConnHandler {
 	// A request gets its shares when it arrives, so they must be known before the first one. That request reports any error.
 	level, _ := h.o.Access.Admit(c.Context(), c.User(), netip.Addr{})
 	c.Meter().SetShares(level.Shares)
-	return &conn{h: h, c: c, user: c.User(), role: statements.Hash([]byte(c.User())), bit: 1 << (c.Meter().Party().Conn % 64)}
+	session := &conn{h: h, c: c, user: c.User(), role: statements.Hash([]byte(c.User())), bit: 1 << (c.Meter().Party().Conn % 64)}
+	if h.o.Interceptor != nil {
+		return interceptedConn{session}
+	}
+	return session
 }
 
 // SchemaChanged removes the prepared statements that a schema change has invalidated. Source:

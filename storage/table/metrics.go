@@ -126,6 +126,9 @@ func (m *Metrics) Latencies() Latencies {
 // CountWrite counts a write. It returns a number that rises by one with each write, so that the caller can pick every n-th write.
 func (m *Metrics) CountWrite() int64 { return m.writes.Add(1) }
 
+// Writes returns the number of writes since the start.
+func (m *Metrics) Writes() int64 { return m.writes.Load() }
+
 // SamplesWrite reports whether the next write should be timed, and its duration passed to WriteTook.
 func (m *Metrics) SamplesWrite() bool { return m.writes.Own()%sampleWrites == 0 }
 

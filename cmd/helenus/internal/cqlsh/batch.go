@@ -73,11 +73,23 @@ func (b *Batch) Run(ctx context.Context, path string, done int, ran func(count i
 		return err
 	}
 	defer f.Close()
+	return b.run(ctx, scriptInput(path, f), filepath.Dir(path), done, ran)
+}
+
+// RunText runs a text as Run runs a file. The name appears in errors. Relative paths begin at the working directory.
+func (b *Batch) RunText(ctx context.Context, name, text string, done int, ran func(count int) error) error {
+	if err := checkInput(ctx, scriptInput(name, strings.NewReader(text))); err != nil {
+		return err
+	}
+	return b.run(ctx, scriptInput(name, strings.NewReader(text)), ".", done, ran)
+}
+
+func (b *Batch) run(ctx context.Context, in *input, folder string, done int, ran func(count int) error) error {
 	s := defaultSettings()
-	s.folder, s.check, s.firstLevel = filepath.Dir(path), checkScript, b.Consistency
+	s.folder, s.check, s.firstLevel = folder, checkScript, b.Consistency
 	var failure error
 	count := 0
-	sh := newShell(b.session, &s, scriptInput(path, f), b.stdout, b.stderr)
+	sh := newShell(b.session, &s, in, b.stdout, b.stderr)
 	sh.around = func(sh *shell, ctx context.Context, st script.Statement) error {
 		first := strings.ToUpper(st.First)
 		// SOURCE is not counted itself, because the statements of the sourced file are counted instead.
@@ -110,7 +122,7 @@ func (b *Batch) Run(ctx context.Context, path string, done int, ran func(count i
 	if err := cmp.Or(failure, ctx.Err(), sh.out.stopCapture()); err != nil || !sh.failed {
 		return err
 	}
-	return fmt.Errorf("%s could not be run to its end", path)
+	return fmt.Errorf("%s could not be run to its end", in.name)
 }
 
 var errorPosition = regexp.MustCompile(`^line (\d+):\d+ `)
@@ -142,7 +154,10 @@ func checkScript(ctx context.Context, path string) error {
 		return err
 	}
 	defer f.Close()
-	in := scriptInput(path, f)
+	return checkInput(ctx, scriptInput(path, f))
+}
+
+func checkInput(ctx context.Context, in *input) (err error) {
 	var pending script.Splitter
 	for err == nil {
 		var line string
@@ -162,7 +177,7 @@ func checkScript(ctx context.Context, path string) error {
 		}
 		line, why, _ = pending.Unfinished()
 	}
-	return fmt.Errorf("%s:%d: %s. Nothing of the file was run", path, line, why)
+	return fmt.Errorf("%s:%d: %s. Nothing of the file was run", in.name, line, why)
 }
 
 // openScript opens a file, and unpacks it if its name ends with .gz.

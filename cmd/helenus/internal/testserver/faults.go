@@ -2,7 +2,6 @@ package testserver
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -23,13 +22,13 @@ func (s *server) changeNode(ctx context.Context, verb string, args []string) err
 	case setDelay == nil && !slices.Contains([]string{"kill", "revive", "cut-off", "heal"}, verb):
 		return fmt.Errorf("unknown request %q", verb)
 	case s.db == nil:
-		return errors.New("the database is not started")
+		return errNotStarted
 	case setDelay == nil && len(args) != 1:
 		return fmt.Errorf("%s takes the index of a node", verb)
 	case setDelay != nil && len(args) != 2:
 		return fmt.Errorf("%s takes the index of a node and a delay", verb)
 	}
-	nodes := s.db.ring.Nodes
+	nodes := s.db.Nodes
 	index, err := strconv.Atoi(args[0])
 	if err != nil || index < 0 || index >= len(nodes) {
 		return fmt.Errorf("the nodes have the indexes 0 to %d, not %q", len(nodes)-1, args[0])
@@ -40,19 +39,19 @@ func (s *server) changeNode(ctx context.Context, verb string, args []string) err
 	case verb == "revive":
 		starting, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
-		return s.db.ring.Revive(starting, node)
+		return node.Revive(starting)
 	case verb == "heal":
 		node.Heal()
 	case !node.Runs():
 		return fmt.Errorf("the node with index %d is killed: revive it first", index)
 	case verb == "cut-off":
-		node.CutOff()
+		node.Disturb().CutOff()
 	default:
 		delay, err := time.ParseDuration(args[1])
 		if err != nil || delay < 0 {
 			return fmt.Errorf("expected a delay of zero or more, such as 500ms, not %q", args[1])
 		}
-		setDelay(node, delay)
+		setDelay(node.Disturb(), delay)
 	}
 	return nil
 }

@@ -3,14 +3,15 @@ package testserver
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/testdb"
 )
 
-// maxNodes is how many nodes a database may have.
-const maxNodes = 9
+var keyspaceName = regexp.MustCompile(`^\w{1,48}$`)
 
 // chosenSettings lists the settings that a test cannot give, because nodes or parallel tests would then share a port or a folder.
 const chosenSettings = `rpc_address rpc_interface broadcast_rpc_address native_transport_port native_transport_port_ssl start_native_transport
@@ -19,14 +20,16 @@ const chosenSettings = `rpc_address rpc_interface broadcast_rpc_address native_t
 
 // options are the arguments of the request "start".
 type options struct {
-	nodes    int
-	settings map[string]string
-	cqlFiles []string // absolute paths
-	dir      string   // an absolute path, or "" if the data stay in memory
+	nodes       int // 0 if the number is not given
+	datacenters []testdb.Datacenter
+	keyspace    string
+	settings    map[string]string
+	cql         []script
+	dir         string // an absolute path, or "" if the data stay in memory
 }
 
 func parseOptions(args []string) (*options, error) {
-	o := &options{nodes: 1, settings: map[string]string{}}
+	o := &options{settings: map[string]string{}}
 	for _, arg := range args {
 		key, value, _ := strings.Cut(arg, "=")
 		if err := o.set(key, value); err != nil {
@@ -42,8 +45,8 @@ func (o *options) set(key, value string) (err error) {
 	}
 	switch key {
 	case "nodes":
-		if o.nodes, err = strconv.Atoi(value); err != nil || o.nodes < 1 || o.nodes > maxNodes {
-			return fmt.Errorf("a database has 1 to %d nodes, not %s", maxNodes, value)
+		if o.nodes, err = strconv.Atoi(value); err != nil || o.nodes < 1 || o.nodes > testdb.MaxNodes {
+			return fmt.Errorf("a database has 1 to %d nodes, not %s", testdb.MaxNodes, value)
 		}
 	case "setting":
 		name, text, found := strings.Cut(value, "=")
@@ -52,8 +55,22 @@ func (o *options) set(key, value string) (err error) {
 		}
 		o.settings[name] = text
 	case "cql":
-		value, err = filepath.Abs(value)
-		o.cqlFiles = append(o.cqlFiles, value)
+		found, err := findScripts(value)
+		o.cql = append(o.cql, found...)
+		return err
+	case "keyspace":
+		if o.keyspace = value; !keyspaceName.MatchString(value) {
+			return fmt.Errorf("the name of a keyspace has up to 48 letters, digits and underscores, unlike %q", value)
+		}
+	case "datacenter":
+		name, count, found := strings.Cut(value, "=")
+		dc := testdb.Datacenter{Name: name, Nodes: 1}
+		if found {
+			if dc.Nodes, err = strconv.Atoi(count); err != nil {
+				return fmt.Errorf("expected the number of nodes of the data center %s, not %q", name, count)
+			}
+		}
+		o.datacenters = append(o.datacenters, dc)
 	case "directory":
 		o.dir, err = filepath.Abs(value)
 	default:

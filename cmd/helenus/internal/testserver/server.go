@@ -20,12 +20,14 @@ import (
 
 const (
 	// maxRequest is the length of the longest request, in bytes.
-	maxRequest = 1 << 20
+	maxRequest = 16 << 20
 	// parentCheckPeriod is how often the server checks that its parent process is alive.
 	parentCheckPeriod = 200 * time.Millisecond
 	// patience is the timeout for starting or stopping nodes. It is long enough for a busy machine.
 	patience = time.Minute
 )
+
+var errNotStarted = errors.New("the database is not started")
 
 // Serve answers requests until the client has sent "stop", the input ends, or the parent process ends. In the last two cases it waits for
 // nothing, not even for the current request, so that no server outlives its test. The caller must therefore exit when Serve returns. Nodes
@@ -110,14 +112,17 @@ func (s *server) execute(ctx context.Context, words []string) (result string, er
 	switch {
 	case verb == "start":
 		return s.start(ctx, args)
+	case controls[verb].run != nil:
+		return s.control(ctx, verb, args)
 	case verb != "log" && verb != "stop":
 		return "", s.changeNode(ctx, verb, args)
 	case len(args) > 0:
 		return "", fmt.Errorf("%s takes no arguments", verb)
-	case verb == "stop":
-		if s.stopped = true; s.db != nil {
-			return "", s.db.close()
-		}
+	case s.db != nil:
+		s.db.LogRefused()
+	}
+	if s.stopped = verb == "stop"; s.stopped && s.db != nil {
+		return "", s.db.close()
 	}
 	return "", nil
 }
@@ -135,8 +140,8 @@ func (s *server) start(ctx context.Context, args []string) (string, error) {
 		return "", err
 	}
 	var addresses []string
-	for _, node := range s.db.ring.Nodes {
+	for _, node := range s.db.Nodes {
 		addresses = append(addresses, node.Address().String())
 	}
-	return strings.Join(addresses, ",") + " " + s.db.ring.Nodes[0].Datacenter(), nil
+	return strings.Join(addresses, ",") + " " + s.db.Nodes[0].Datacenter(), nil
 }
