@@ -14,6 +14,7 @@ BIN       := bin/helenus
 PAGE      := cluster/instance/console/page
 RELEASE   ?= bin/release
 KUBE      ?= .cache/kube/bin
+GRADLE    ?= .cache/gradle/bin
 
 # The tests of upgrades start from these two builds of version 0.1.0, which have no tags. OLDER supports the data formats up to 5.
 # EARLIER_CHART supports those up to 8, and make kubernetes installs its Helm chart.
@@ -355,9 +356,12 @@ wide: ## a partition of 5 M rows and 2 GiB written, read both ways, compacted: h
 release: ## archives, deb, rpm, container images, the Helm chart, wheels, npm packages and jars in RELEASE (bin/release), of TARGETS="linux/amd64 .." or of all systems (images need Debian's apt-get, or RELEASE_DEBS; jars need Java and Maven)
 	cd packaging && $(GO) run . $(abspath $(RELEASE)) $(TARGETS)
 
-release-test: ## install the deb, the rpm, the archive, the image, the wheel, the npm package, the jars and the module as users do, embed its packages, talk to each by cqlsh, and replay what tools do with the image (needs Linux, root, dpkg, rpm, ip, Python 3, Node.js, Java, Maven and make release)
+release-test: $(GRADLE)/gradle ## install the deb, the rpm, the archive, the image, the wheel, the npm package, the jars and the module as users do, embed its packages, talk to each by cqlsh, and replay what tools do with the image (needs Linux, root, dpkg, rpm, ip, Python 3, Node.js, Java, Maven, micromamba or Gradle in GRADLE, and make release)
 	cd packaging && $(GO) vet ./... && $(GO) test -count=1 . ./internal/... && $(GO) run ./check $(abspath $(RELEASE))
-	packaging/projects/run.sh $(RELEASE) whole python node java spring
+	PATH="$(abspath $(GRADLE)):$$PATH" packaging/projects/run.sh $(RELEASE) whole python uv git node pnpm yarn java gradle spring
+
+.cache/gradle/bin/gradle:
+	micromamba create -q -y --no-deps -p $(CURDIR)/.cache/gradle -c conda-forge gradle=9
 
 chart: $(KUBE)/helm ## helm lint, and the chart's manifests on a real API server (needs micromamba, or Helm, kubectl, etcd and Kubernetes' servers in KUBE)
 	cd integration && PATH="$(abspath $(KUBE)):$$PATH" $(GO) test -vet=off -tags kubernetes -count=1 -run TestManifests ./kubernetes
@@ -380,14 +384,14 @@ packages: build ## the wheel, the npm package and the jars for this machine, in 
 
 # The warnings of javac are the linter of the Java sources.
 packages-test: export MAVEN_OPTS += -Dmaven.compiler.failOnWarning=true -XX:TieredStopAtLevel=1
-packages-test: packages-test-java packages-test-node packages-test-python ## install each package and run one test, or all tests with MODE=whole (needs Python 3, Node.js, Java and Maven)
+packages-test: packages-test-java packages-test-node packages-test-python ## install each package and run a few tests, or all tests with MODE=whole (needs Python 3, Node.js, Java and Maven)
 
 packages-test-java packages-test-node packages-test-python: packages-test-%: packages
 	packaging/projects/run.sh bin/packages $(or $(MODE),quick) $*
 
-bench-packages: packages ## 100 starts through each package beside the plain program, and a small test suite beside Cassandra (needs Python 3, Node.js, Java and Maven)
+bench-packages: packages ## 100 starts through each package beside the plain program, and a suite of 100 tests in each language beside Cassandra (needs Python 3, Node.js, Java and Maven)
 	packaging/projects/run.sh bin/packages starts python node java
-	packaging/projects/run.sh bin/packages suite python
+	packaging/projects/run.sh bin/packages suite python node java
 
 ##@ The web console
 .PHONY: console console-lint console-test console-incidents

@@ -1,5 +1,7 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.datastax.oss.driver.api.core.CqlSession;
+import com.datastax.oss.driver.api.core.config.DriverConfigLoader;
 import io.github.helenusdb.Helenus;
 import io.github.helenusdb.HelenusExtension;
 import java.nio.file.Path;
@@ -13,7 +15,7 @@ class NotesTest {
 
   @Test
   void notesComeInOrder(Helenus db) {
-    try (var session = Notes.connect(db.address())) {
+    try (var session = CqlSession.builder().withConfigLoader(DriverConfigLoader.fromString(db.driverConfig())).build()) {
       Notes.add(session, "ann", 2, "second");
       Notes.add(session, "ann", 1, "first");
       assertEquals(List.of("first", "second"), Notes.list(session, "ann"));

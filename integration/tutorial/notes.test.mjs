@@ -6,7 +6,7 @@ import { add, list } from "./notes.mjs";
 
 test("notes come in order", async (t) => {
   const db = await startFor(t, { cql: "schema.cql" });
-  const client = new Client({ contactPoints: [db.address], localDataCenter: db.datacenter });
+  const client = new Client(db.clientOptions);
   t.after(() => client.shutdown());
   await add(client, "ann", 2, "second");
   await add(client, "ann", 1, "first");

@@ -6,7 +6,7 @@ from cassandra.cluster import Cluster
 
 @pytest.mark.helenus(cql="schema.cql")
 def test_notes_come_in_order(helenus_db: helenus.Database) -> None:
-    with Cluster([helenus_db.host], port=helenus_db.port) as cluster:
+    with Cluster(**helenus_db.cluster_options) as cluster:
         session = cluster.connect()
         notes.add(session, "ann", 2, "second")
         notes.add(session, "ann", 1, "first")

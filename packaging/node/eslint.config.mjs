@@ -1,3 +1,5 @@
 import js from "@eslint/js";
 
-export default [js.configs.recommended, { files: ["*.js"], languageOptions: { sourceType: "commonjs", globals: { console: "readonly", process: "readonly" } } }];
+const globals = { __dirname: "readonly", console: "readonly", process: "readonly" };
+
+export default [js.configs.recommended, { files: ["*.js"], languageOptions: { sourceType: "commonjs", globals } }];

@@ -1,15 +1,17 @@
 // Databases for tests. types.d.ts documents the exports. This one CommonJS module serves both require and import.
 "use strict";
 
+const { named, newControl } = require("./control.js");
 const { HelenusError, program } = require("./program.js");
 const { Server } = require("./server.js");
 
 /** @type {typeof import("./types").start} */
-async function start({ nodes: count = 1, settings = {}, cql = [], directory, ...others } = {}) {
+async function start({ nodes: count, datacenters = {}, keyspace, settings = {}, cql = [], directory, ...others } = {}) {
   const [unknown] = Object.keys(others);
-  if (unknown) throw new HelenusError(`unknown option "${unknown}": the options are nodes, settings, cql and directory`);
+  if (unknown) throw new HelenusError(`unknown option "${unknown}": the options are nodes, datacenters, keyspace, settings, cql and directory`);
   const words = [
-    `nodes=${count}`,
+    ...named({ nodes: count, keyspace }),
+    ...named(datacenters).map((word) => `datacenter=${word}`),
     ...Object.entries(settings).map(([name, value]) => `setting=${name}=${typeof value === "string" ? value : JSON.stringify(value)}`),
     ...[cql].flat().map((path) => `cql=${path}`),
     ...(directory === undefined ? [] : [`directory=${directory}`]),
@@ -23,7 +25,10 @@ async function start({ nodes: count = 1, settings = {}, cql = [], directory, ...
   const [addresses] = started.split(" ", 1);
   const nodes = addresses.split(",").map((address, index) => newNode(server, index, address));
   const { host, port, address } = nodes[0];
-  return { host, port, address, nodes, datacenter: started.slice(addresses.length + 1), log: () => server.log(), stop, [Symbol.asyncDispose]: stop };
+  const datacenter = started.slice(addresses.length + 1);
+  // Without protocolOptions.port, the driver would look for the other nodes at port 9042, where it may find the developer's own database.
+  const clientOptions = { contactPoints: [address], protocolOptions: { port }, localDataCenter: datacenter, refreshSchemaDelay: 1, ...(keyspace && { keyspace }) };
+  return { host, port, address, nodes, datacenter, keyspace, clientOptions, ...newControl(server), log: () => server.log(), stop, [Symbol.asyncDispose]: stop };
 }
 
 /**
@@ -52,26 +57,41 @@ function newNode(server, index, address) {
   };
 }
 
+/**
+ * Registers two hooks: one for a test that has failed, and one for the end of any test.
+ * @param {import("./types").TestContext} test
+ * @param {() => Promise<void>} failed
+ * @param {() => Promise<void>} finished
+ */
+function atEnd(test, failed, finished) {
+  if (test && "onTestFinished" in test) {
+    test.onTestFailed(failed);
+    test.onTestFinished(finished);
+  } else if (test && "after" in test) {
+    test.after(async () => {
+      if (test.error) await failed();
+      await finished();
+    });
+  } else {
+    throw new HelenusError("This call needs the context of a test of Vitest or node:test. With other test runners, call start and stop, or checkpoint and reset.");
+  }
+}
+
 /** @type {typeof import("./types").startFor} */
 async function startFor(test, options) {
-  if (!test || !("onTestFinished" in test || "after" in test)) {
-    throw new HelenusError("startFor needs the context of a test of Vitest or node:test. With other test runners, call start and stop.");
-  }
   // The hooks are registered before the start has finished, because the test may time out meanwhile.
-  const starting = start(options);
   const ignore = () => {}; // the caller gets the error of a failed start
-  const stop = () => starting.then((db) => db.stop(), ignore);
   const showLog = () => starting.then(async (db) => console.error(`Helenus log:\n${await db.log()}`), ignore);
-  if ("onTestFinished" in test) {
-    test.onTestFailed(showLog);
-    test.onTestFinished(stop);
-  } else {
-    test.after(async () => {
-      if (test.error) await showLog();
-      await stop();
-    });
-  }
+  atEnd(test, showLog, () => starting.then((db) => db.stop(), ignore));
+  const starting = start(options);
   return starting;
 }
 
-module.exports = { HelenusError, program, start, startFor };
+/** @type {typeof import("./types").resetAfter} */
+async function resetAfter(test, db) {
+  const begin = (await db.log()).length;
+  await db.checkpoint("resetAfter");
+  atEnd(test, async () => console.error(`Helenus log:\n${(await db.log()).slice(begin)}`), () => db.reset("resetAfter"));
+}
+
+module.exports = { HelenusError, program, resetAfter, start, startFor };

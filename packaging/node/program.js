@@ -1,6 +1,9 @@
 // Finds the Helenus program.
 "use strict";
 
+const { existsSync } = require("node:fs");
+const { join } = require("node:path");
+
 const advice = "Set HELENUS_BIN to the path of a Helenus program that can run here.";
 
 class HelenusError extends Error {
@@ -10,11 +13,13 @@ class HelenusError extends Error {
 /** @type {typeof import("./types").program} */
 function program() {
   if (process.env.HELENUS_BIN) return process.env.HELENUS_BIN;
-  const name = `@helenusdb/${process.platform}-${process.arch}`;
+  const platform = `${process.platform}-${process.arch}`;
+  const file = process.platform === "win32" ? "helenus.exe" : "helenus";
+  const own = join(__dirname, "bin", platform, file);
   try {
-    return require.resolve(`${name}/bin/helenus${process.platform === "win32" ? ".exe" : ""}`);
+    return existsSync(own) ? own : require.resolve(`@helenusdb/${platform}/bin/${file}`);
   } catch (cause) {
-    throw new HelenusError(`There is no program for this platform: the optional dependency ${name} was not built or not installed. ${advice}`, { cause });
+    throw new HelenusError(`There is no program for ${platform} in this package or its dependencies. With pnpm or Yarn, add a release's file *-npm-all.tgz. ${advice}`, { cause });
   }
 }
 

@@ -3,9 +3,13 @@
 export interface Options {
   /** The number of nodes, from 1 to 9. The default is 1. */
   nodes?: number;
+  /** The number of nodes of each data center, in place of "nodes". Clients connect to the first data center. */
+  datacenters?: Record<string, number>;
+  /** The keyspace of the client, and of the tables that the CQL names without one. It is created unless the CQL creates it. */
+  keyspace?: string;
   /** Settings of cassandra.yaml by name. A string is read as YAML. */
   settings?: Record<string, string | number | boolean | object>;
-  /** The paths of one or more CQL files, which a new database runs in the given order. */
+  /** One or more files, folders of migrations or texts, which a new database runs in the given order. */
   cql?: string | readonly string[];
   /** The folder for the data. Without a folder, the data stay in memory. */
   directory?: string;
@@ -20,9 +24,13 @@ export interface Endpoint {
 }
 
 /** A running database. Its endpoint is the first node. */
-export interface Database extends Endpoint, AsyncDisposable {
-  /** The name of the nodes' data center. */
+export interface Database extends Endpoint, Control, AsyncDisposable {
+  /** The name of the first node's data center. */
   readonly datacenter: string;
+  /** The value of the option keyspace. */
+  readonly keyspace: string | undefined;
+  /** The driver's options for tests, as in new Client(db.clientOptions). */
+  readonly clientOptions: { contactPoints: string[]; protocolOptions: { port: number }; localDataCenter: string; refreshSchemaDelay: number; keyspace?: string };
   readonly nodes: readonly Node[];
   /** Returns what the nodes have logged so far. This also works after the database has stopped. */
   log(): Promise<string>;
@@ -30,11 +38,64 @@ export interface Database extends Endpoint, AsyncDisposable {
   stop(): Promise<void>;
 }
 
+/** The calls that control a whole database. */
+export interface Control {
+  /** Saves the rows, the schema, the roles and the clock. No node may be killed or cut off. */
+  checkpoint(name?: string): Promise<void>;
+  /** Returns to a checkpoint, revives and heals all nodes, and ends the effects of fail and hold. Clients and prepared statements stay valid. */
+  reset(name?: string): Promise<void>;
+  /** Makes the next matching statements fail with an error such as "write_timeout", "unavailable" or "disconnect". */
+  fail(error: string, options?: Failure): Promise<void>;
+  /** Stops the next matching statement before it runs. */
+  hold(match?: Match): Promise<Hold>;
+  /** Returns the last 10,000 statements since the start, the last checkpoint or the last reset, without USE and reads of system tables. */
+  statements(): Promise<Statement[]>;
+  /** Moves the clock of TTLs and now() forward. Write timestamps keep the real time. */
+  advance(milliseconds: number): Promise<void>;
+}
+
+/** Selects the statements that satisfy each given property. */
+export interface Match {
+  /** A part of the statement's text. Case and the amount of white space do not matter. */
+  text?: string;
+  /** The name of the statement's table, with or without its keyspace. */
+  table?: string;
+}
+
+export interface Failure extends Match {
+  /** The number of statements that fail. The default is 1. */
+  times?: number;
+  /** Whether each statement takes effect before it fails. The default is false. */
+  applied?: boolean;
+}
+
+/** A barrier for one statement. */
+export interface Hold {
+  /** Resolves when a statement is held. Rejects if none has arrived in the given time, which is ten seconds by default. */
+  wait(milliseconds?: number): Promise<void>;
+  /** Lets the statement run. If none has arrived yet, none will be held. */
+  release(): Promise<void>;
+}
+
+/** A statement, a batch or the request for a further page, as a client has sent it. */
+export interface Statement {
+  /** The text without bound values, cut after 4 KiB. */
+  text: string;
+  /** The statement's tables, as keyspace.table. */
+  tables: string[];
+  /** The consistency level, such as "QUORUM". It is empty if the statement could not be prepared. */
+  level: string;
+  /** The rows that the replicas have read, including those that a filter has rejected. */
+  rowsRead: number;
+  rowsReturned: number;
+  error: string | undefined;
+}
+
 /** One node of a database. */
 export interface Node extends Endpoint {
   /** Ends the node as if its process were killed. */
   kill(): Promise<void>;
-  /** Starts a killed node again with its data, and resolves when clients can connect. */
+  /** Starts a killed node again with its data, and waits up to five seconds for its drivers to reconnect. */
   revive(): Promise<void>;
   /** Blocks the traffic between the node and the other nodes. Clients still reach the node. */
   cutOff(): Promise<void>;
@@ -61,6 +122,9 @@ export function start(options?: Options): Promise<Database>;
 
 /** Starts a database that stops when the test ends, and that prints its log if the test fails. */
 export function startFor(test: TestContext, options?: Options): Promise<Database>;
+
+/** Undoes what a test changes in a shared database when the test ends, and prints the test's part of the log if the test fails. */
+export function resetAfter(test: TestContext, db: Database): Promise<void>;
 
 /** Returns the path of the program: the value of HELENUS_BIN, or else the program in the package for this platform. */
 export function program(): string;

@@ -41,21 +41,22 @@ type Builder struct {
 
 	hasJava   bool
 	platforms []Platform
+	programs  [][]byte // in the order of the platforms
 }
 
-// Add builds the packages that carry the program for one platform.
+// Add builds the wheel and the jar that carry the program for one platform.
 func (b *Builder) Add(p Platform, programPath string) error {
 	program, err := os.ReadFile(programPath)
 	if err != nil {
 		return err
 	}
-	b.platforms = append(b.platforms, p)
-	return errors.Join(b.platformWheel(p, program), b.platformNPM(p, program), b.platformJar(p, program))
+	b.platforms, b.programs = append(b.platforms, p), append(b.programs, program)
+	return errors.Join(b.platformWheel(p, program), b.platformJar(p, program))
 }
 
-// Finish builds the packages that are the same for all platforms.
+// Finish builds the packages that depend on the whole list of platforms.
 func (b *Builder) Finish() error {
-	return errors.Join(b.fallbackWheel(), b.mainNPM(), b.mainJar())
+	return errors.Join(b.fallbackWheel(), b.allNPM(), b.mainJar())
 }
 
 // write creates an archive whose name is the project's name and version, followed by suffix.

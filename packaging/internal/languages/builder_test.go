@@ -71,6 +71,8 @@ func TestEachPlatformGetsItsProgram(t *testing.T) {
 		}
 	}
 	wantAdvice(run(out, "java", "-cp", "*", "Print.java", "AIX", "ppc64"))
+	withAll := t.TempDir()
+	t.Log(run(withAll, "npm", "install", "--offline", "--prefix", ".", filepath.Join(out, "helenus-1.2.3-npm-all.tgz")))
 	for _, p := range platformNames {
 		dir := t.TempDir()
 		t.Log(run(dir, "python3", "-m", "pip", "install", "--no-index", "--find-links", out, "--no-deps", "--platform", p.pip, "--target", ".", "helenus"))
@@ -80,6 +82,7 @@ func TestEachPlatformGetsItsProgram(t *testing.T) {
 			process.stdout.write(fs.readFileSync(program()))`
 		wantAdvice(run(dir, "node", "-e", node, "aix", "ppc64"))
 		got := []string{run(dir, "node", "-e", node, p.npmOS, p.npmCPU), run(out, "java", "-cp", "*", "Print.java", p.javaOS, p.javaArch)}
+		got = append(got, run(withAll, "node", "-e", node, p.npmOS, p.npmCPU))
 		if p.OS == "freebsd" {
 			wantAdvice(run(dir, "python3", "-m", "helenus"))
 		} else {

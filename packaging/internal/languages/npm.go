@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
+
+	"github.com/helenusdb/helenus/packaging/internal/archive"
 )
 
 // nodeNames translates Go's names of systems and processors to the values of process.platform and process.arch.
@@ -27,16 +30,31 @@ func (b *Builder) platformNPM(p Platform, program []byte) error {
 	return b.write(p.npmSuffix(), b.Packer.TarGz, append(list, file("package/package.json", manifest), p.program("package/bin/", program)))
 }
 
-// mainNPM builds the package helenus. Its optional dependencies are the files beside it. If they were given by version, npm would ask a
-// registry for their names, which anybody could have taken there.
-func (b *Builder) mainNPM() error {
-	files := map[string]string{}
-	for _, p := range b.platforms {
-		files[p.npmName()] = "file:" + b.fileName(p.npmSuffix())
+// allNPM builds the packages for Node.js. With several platforms, the main package has their files as optional dependencies. If those were
+// given by version, npm would ask a registry for their names, which anybody could have taken there. Only npm finds files beside a package, so
+// pnpm and Yarn get another package that contains all programs.
+func (b *Builder) allNPM() (err error) {
+	var programs []archive.Entry
+	for i, p := range b.platforms {
+		programs = append(programs, p.program("package/bin/"+nodeNames.Replace(p.String())+"/", b.programs[i]))
 	}
+	files := map[string]string{}
+	if len(programs) == 1 {
+		return b.mainNPM("-npm.tgz", files, programs)
+	}
+	err = b.mainNPM("-npm-all.tgz", files, programs)
+	for i, p := range b.platforms {
+		files[p.npmName()] = "file:" + b.fileName(p.npmSuffix())
+		err = errors.Join(err, b.platformNPM(p, b.programs[i]))
+	}
+	return errors.Join(err, b.mainNPM("-npm.tgz", files, nil))
+}
+
+// mainNPM builds the package helenus, with the given files as its optional dependencies.
+func (b *Builder) mainNPM(suffix string, files map[string]string, programs []archive.Entry) error {
 	optional, optionalErr := json.MarshalIndent(files, "  ", "  ")
 	list, sourceErr := b.sources("node", "package/", "package.json", "*.js", "*.d.ts")
-	licences, err := b.licences("package/", false)
+	licences, err := b.licences("package/", len(programs) > 0)
 	if err := errors.Join(optionalErr, sourceErr, err); err != nil {
 		return err
 	}
@@ -48,5 +66,5 @@ func (b *Builder) mainNPM() error {
 			list[i].Mode = 0o755
 		}
 	}
-	return b.write("-npm.tgz", b.Packer.TarGz, append(list, licences...))
+	return b.write(suffix, b.Packer.TarGz, slices.Concat(list, licences, programs))
 }

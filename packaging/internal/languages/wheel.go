@@ -1,10 +1,12 @@
 package languages
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -27,6 +29,15 @@ func (b *Builder) platformWheel(p Platform, program []byte) error {
 		return nil
 	}
 	return b.wheel(wheelTags[p], p.program("helenus/bin/", program))
+}
+
+// OwnWheel builds only a wheel, which will be installed on this machine. So even a platform without a tag gets its program.
+func (b *Builder) OwnWheel(p Platform, programPath string) error {
+	program, err := os.ReadFile(programPath)
+	if err != nil {
+		return err
+	}
+	return b.wheel(cmp.Or(wheelTags[p], "any"), p.program("helenus/bin/", program))
 }
 
 // fallbackWheel builds a wheel without a program if some platform has no wheel of its own. Its users name a program in HELENUS_BIN.

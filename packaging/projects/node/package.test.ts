@@ -1,6 +1,7 @@
 // The options, the errors and the lifetime of a database.
 import { spawn, spawnSync, type SpawnSyncReturns } from "node:child_process";
 import { once } from "node:events";
+import { Client } from "cassandra-driver";
 import { type Database, HelenusError, start, startFor } from "helenus";
 import { expect, test, vi } from "vitest";
 
@@ -29,6 +30,19 @@ test.for(["kill", "cutOff", "slow", "slowLink", "slowDisk"] as const)("a ring no
   expect(writeToAll()).not.toBe(0);
   await db.nodes[1][fault === "kill" ? "revive" : "heal"]();
   await expect.poll(writeToAll, { timeout: 60_000 }).toBe(0);
+});
+
+test.for([1, 3])("a client outlasts a rolling restart of %i nodes", async (nodes, t) => {
+  const db = await startFor(t, { nodes, cql: "migrations", keyspace: "shop" });
+  const client = new Client(db.clientOptions);
+  t.onTestFinished(() => client.shutdown());
+  await client.connect();
+  for (const node of db.nodes) {
+    await node.kill();
+    await node.revive();
+    await client.execute("SELECT * FROM carts");
+    expect(client.getState().getConnectedHosts()).toHaveLength(nodes);
+  }
 });
 
 test("a failed start says why", async () => {

@@ -6,9 +6,7 @@ import { expect, test } from "vitest";
 test("QUORUM works while a node is killed", async (t) => {
   const db = await startFor(t, { nodes: 3, cql: "schema.cql", settings: { write_request_timeout: "20s", read_request_timeout: "20s" } });
   const client = new Client({
-    contactPoints: [db.address],
-    protocolOptions: { port: db.port },
-    localDataCenter: db.datacenter,
+    ...db.clientOptions,
     socketOptions: { connectTimeout: 60_000, readTimeout: 60_000 },
     queryOptions: { consistency: types.consistencies.quorum, isIdempotent: true },
   });

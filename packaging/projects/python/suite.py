@@ -1,62 +1,61 @@
-"""Times a suite of 20 tests on Helenus and on a real Cassandra, in alternation. The argument is the script that starts Cassandra.
-
-With Helenus, each test starts a database. Cassandra starts only once, and each test creates a keyspace there.
-"""
+"""A suite of 100 tests on 50 tables, which run.sh times. If SUITE_CASSANDRA names a host, the tests truncate that server's tables."""
 
 import os
 import statistics
-import subprocess
-import sys
 import time
+from collections.abc import Callable, Iterator
+from typing import Any
 
+import helenus
 import pytest
-from cassandra.cluster import Cluster
+from cassandra.cluster import Cluster, Session
 
-CASSANDRA_HOST = "127.0.8.83"
-ROUNDS = 3
-
-
-@pytest.fixture
-def address(request: pytest.FixtureRequest) -> tuple[str, int]:
-    if os.environ["SUITE_SERVER"] == "cassandra":
-        return CASSANDRA_HOST, 9042
-    db = request.getfixturevalue("helenus_db")
-    return db.host, db.port
+CASSANDRA = os.environ.get("SUITE_CASSANDRA")
+TABLES = 50
 
 
-@pytest.mark.parametrize("number", range(20))
-def test_items(address: tuple[str, int], number: int) -> None:
-    with Cluster([address[0]], port=address[1], protocol_version=5) as cluster:
-        session = cluster.connect()
-        session.execute(f"CREATE KEYSPACE shop{number} WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': 1}}")
-        session.set_keyspace(f"shop{number}")
-        session.execute("CREATE TABLE items (category text, id int, PRIMARY KEY (category, id))")
-        insert = session.prepare("INSERT INTO items (category, id) VALUES ('tools', ?)")
-        for item in range(20):
-            session.execute(insert, [item])
-        assert [row.id for row in session.execute("SELECT id FROM items WHERE category = 'tools'")] == list(range(20))
+@pytest.fixture(scope="session")
+def helenus_options() -> dict[str, Any]:
+    return {"cql": "suite.cql", "keyspace": "shop"}
 
 
-def timed(*command: str, **variables: str) -> float:
-    began = time.perf_counter()
-    subprocess.run(command, env={**os.environ, "JUDGE_HOST": CASSANDRA_HOST, "JUDGE_PORT": "9042", **variables}, check=True)
-    return time.perf_counter() - began
+@pytest.fixture(scope="session")
+def session(helenus_shared: helenus.Database) -> Iterator[Session]:
+    elsewhere = {"contact_points": [CASSANDRA], "port": 9042} if CASSANDRA else {}
+    with Cluster(**{**helenus_shared.cluster_options, **elsewhere}) as cluster:
+        yield cluster.connect(helenus_shared.keyspace)
 
 
-def one_round(cassandra: str) -> tuple[float, float, float]:
-    on_helenus = timed("pytest", "-q", __file__, SUITE_SERVER="helenus")
-    try:
-        return on_helenus, timed(cassandra, "start"), timed("pytest", "-q", __file__, SUITE_SERVER="cassandra")
-    finally:
-        timed(cassandra, "clean")
+def write_and_read(session: Session, first: int, tables: int) -> None:
+    for table in (f"t{(first + i) % TABLES}" for i in range(tables)):
+        insert = session.prepare(f"INSERT INTO {table} (owner, id) VALUES (?, ?)")
+        for item in range(5):
+            session.execute(insert, [first, item])
+        assert len(list(session.execute(f"SELECT * FROM {table}"))) == 5
 
 
-def main(cassandra: str) -> None:
-    timed(cassandra, "java", "-version")  # fetches the jars, which must not count as part of a start
-    timed(cassandra, "clean")
-    helenus, start, tests = (statistics.median(times) for times in zip(*[one_round(cassandra) for _ in range(ROUNDS)]))
-    print(f"Helenus {helenus:.1f} s; Cassandra {start:.1f} s to start and {tests:.1f} s for the tests; ratio {helenus / (start + tests):.2f}")
+def truncate(session: Session) -> None:
+    for table in range(TABLES):
+        session.execute(f"TRUNCATE t{table}")
 
 
-if __name__ == "__main__":
-    main(sys.argv[1])
+@pytest.mark.parametrize("number", range(100))
+def test_items(session: Session, number: int) -> None:
+    write_and_read(session, number, 3)
+    if CASSANDRA:
+        truncate(session)
+
+
+def test_costs(helenus_shared: helenus.Database, session: Session) -> None:
+    def milliseconds(tables: int, clean: Callable[[], None]) -> float:
+        helenus_shared.reset()
+        write_and_read(session, 0, tables)
+        began = time.perf_counter()
+        clean()
+        return (time.perf_counter() - began) * 1000
+
+    helenus_shared.checkpoint()
+    for tables in (3, TABLES):
+        rounds = [(milliseconds(tables, helenus_shared.reset), milliseconds(tables, lambda: truncate(session))) for _ in range(21)]
+        reset, truncation = map(statistics.median, zip(*rounds))
+        print(f"Python, {tables} tables written: reset {reset:.2f} ms, truncation {truncation:.2f} ms, ratio {reset / truncation:.3f}")

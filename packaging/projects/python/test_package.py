@@ -53,7 +53,7 @@ def test_fault_and_recovery(helenus_db: helenus.Database, fault: str) -> None:
 @pytest.mark.helenus(nodes=3, cql="schema.cql")
 def test_revived_node_is_usable_at_once(helenus_db: helenus.Database) -> None:
     profile = ExecutionProfile(WhiteListRoundRobinPolicy([helenus_db.host]), FallthroughRetryPolicy(), ConsistencyLevel.ALL)
-    with Cluster([helenus_db.host], port=helenus_db.port, execution_profiles={EXEC_PROFILE_DEFAULT: profile}) as cluster:
+    with Cluster(**helenus_db.cluster_options, execution_profiles={EXEC_PROFILE_DEFAULT: profile}) as cluster:
         session = cluster.connect()
         for _ in range(5):
             seen, deadline = len(helenus_db.log()), time.monotonic() + 60
@@ -63,6 +63,24 @@ def test_revived_node_is_usable_at_once(helenus_db: helenus.Database) -> None:
                 time.sleep(0.05)
             helenus_db.nodes[2].revive()
             assert session.execute("SELECT name FROM shop.items WHERE id = 1").one().name == "hammer"
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_rolling_restart(nodes: int) -> None:
+    with helenus.start(nodes=nodes, cql="migrations", keyspace="shop") as db, Cluster(**db.cluster_options) as cluster:
+        session = cluster.connect(db.keyspace, wait_for_all_pools=True)
+        for node in db.nodes:
+            node.kill()
+            node.revive()
+            session.execute("SELECT * FROM carts")
+
+
+def test_failed_test_shows_its_refused_statements(tmp_path: Path) -> None:
+    send = "subprocess.run(['helenus', 'cqlsh', helenus_shared.host, str(helenus_shared.port), '-e', 'TRUNCATE k.t%d' % n], capture_output=True)"
+    source = f"import pytest, subprocess\n@pytest.mark.parametrize('n', [1, 2])\ndef test(helenus_shared, n): {send}; assert n == 1\n"
+    (tmp_path / "test_failing.py").write_text(source)
+    output = subprocess.run(["pytest"], cwd=tmp_path, capture_output=True, text=True, check=False).stdout
+    assert "TRUNCATE k.t2" in output and "TRUNCATE k.t1" not in output
 
 
 def test_failed_start_has_the_nodes_message() -> None:

@@ -12,7 +12,7 @@ from cassandra.query import SimpleStatement
 def test_quorum_while_a_node_is_killed(helenus_db: helenus.Database) -> None:
     profile = ExecutionProfile(WhiteListRoundRobinPolicy([helenus_db.host]), FallthroughRetryPolicy(), ConsistencyLevel.QUORUM, request_timeout=60)
     timeouts = {"connect_timeout": 60, "control_connection_timeout": 60}
-    with Cluster([helenus_db.host], port=helenus_db.port, execution_profiles={EXEC_PROFILE_DEFAULT: profile}, **timeouts) as cluster:
+    with Cluster(**helenus_db.cluster_options, execution_profiles={EXEC_PROFILE_DEFAULT: profile}, **timeouts) as cluster:
         session = cluster.connect("shop")
         helenus_db.nodes[2].kill()
         insert = "INSERT INTO items (id, name) VALUES (2, 'saw')"

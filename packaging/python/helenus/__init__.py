@@ -1,10 +1,11 @@
 """Databases for tests, which speak Apache Cassandra's protocol and start in milliseconds.
 
 with helenus.start(cql="schema.cql") as db:
-    session = Cluster([db.host], port=db.port).connect()
+    session = Cluster(**db.cluster_options).connect()
 """
 
+from ._control import Hold, Statement
 from ._database import Database, Node, start
 from ._program import HelenusError, program
 
-__all__ = ["Database", "HelenusError", "Node", "program", "start"]
+__all__ = ["Database", "HelenusError", "Hold", "Node", "Statement", "program", "start"]

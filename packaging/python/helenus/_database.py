@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import os
 import sys
-from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING
+from collections.abc import Iterable, Iterator, Mapping
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any
 
+from ._control import Hold, Statement, parse_statement
 from ._server import Server
 
 if TYPE_CHECKING:
@@ -18,7 +21,9 @@ if TYPE_CHECKING:
 
 def start(
     *,
-    nodes: int = 1,
+    nodes: int | None = None,
+    datacenters: Mapping[str, int] | None = None,
+    keyspace: str | None = None,
     settings: Mapping[str, object] | None = None,
     cql: str | os.PathLike[str] | Iterable[str | os.PathLike[str]] = (),
     directory: str | os.PathLike[str] | None = None,
@@ -26,15 +31,18 @@ def start(
     """Start a database on free ports, and return when clients can connect. It ends with this process at the latest.
 
     Args:
-        nodes: The number of nodes, from 1 to 9.
+        nodes: The number of nodes, from 1 to 9. The default is one node.
+        datacenters: The number of nodes of each data center, in place of "nodes". Clients connect to the first data center.
+        keyspace: The keyspace of the tables that the CQL names without one. It is created unless the CQL creates it.
         settings: Settings of cassandra.yaml by name. A string is read as YAML.
-        cql: One or more CQL files, which a new database runs in the given order.
+        cql: One or more files, folders of migrations or texts, which a new database runs in the given order.
         directory: The folder for the data. Without a folder, the data stay in memory.
 
     Raises:
         HelenusError: The database could not start.
     """
-    words = [f"nodes={nodes}"]
+    words = [f"{name}={value}" for name, value in (("nodes", nodes), ("keyspace", keyspace)) if value is not None]
+    words += [f"datacenter={name}={count}" for name, count in (datacenters or {}).items()]
     for name, value in (settings or {}).items():
         text = value if isinstance(value, str) else json.dumps(value, default=os.fspath, ensure_ascii=False)
         words.append(f"setting={name}={text}")
@@ -43,10 +51,17 @@ def start(
         words.append(f"directory={os.fspath(directory)}")
     server = Server()
     try:
-        return Database(server, server.ask("start", *words))
+        return Database(server, server.ask("start", *words), keyspace)
     except BaseException:
         server.end()
         raise
+
+
+class _QuickReconnection:
+    """A reconnection policy for the driver, whose own policy waits for a second or more."""
+
+    def new_schedule(self) -> Iterator[float]:
+        return itertools.repeat(0.1)
 
 
 class Database:
@@ -55,17 +70,65 @@ class Database:
     Attributes:
         host: The IP address of the first node.
         port: The CQL port of the first node.
-        datacenter: The name of the nodes' data center.
+        datacenter: The name of the first node's data center.
+        keyspace: The value of the option keyspace.
         nodes: All nodes.
     """
 
-    def __init__(self, server: Server, started: str) -> None:
+    def __init__(self, server: Server, started: str, keyspace: str | None = None) -> None:
         addresses, _, datacenter = started.partition(" ")
         self._server = server
         self.nodes: tuple[Node, ...] = tuple(Node(server, index, address) for index, address in enumerate(addresses.split(",")))
         self.host: str = self.nodes[0].host
         self.port: int = self.nodes[0].port
         self.datacenter: str = datacenter
+        self.keyspace: str | None = keyspace
+
+    @property
+    def cluster_options(self) -> dict[str, Any]:
+        """The driver's options for tests, as in Cluster(**db.cluster_options).connect(db.keyspace)."""
+        return {
+            "contact_points": [self.host],
+            "port": self.port,
+            "protocol_version": 5,
+            "idle_heartbeat_interval": 0.5,  # an idle driver notices a killed node only at a heartbeat
+            "reconnection_policy": _QuickReconnection(),
+            "schema_event_refresh_window": 0.1,
+            "status_event_refresh_window": 0,
+        }
+
+    def checkpoint(self, name: str = "") -> None:
+        """Save the rows, the schema, the roles and the clock. No node may be killed or cut off."""
+        self._server.ask("checkpoint", f"name={name}")
+
+    def reset(self, name: str = "") -> None:
+        """Return to a checkpoint, revive and heal all nodes, and end the effects of fail and hold. Sessions and prepared statements stay valid."""
+        self._server.ask("reset", f"name={name}")
+
+    def fail(self, error: str, *, text: str = "", table: str = "", times: int = 1, applied: bool = False) -> None:
+        """Make the next matching statements fail.
+
+        Args:
+            error: The name of an error, such as "write_timeout", "unavailable" or "disconnect".
+            text: A part of the statement's text. Case and the amount of white space do not matter.
+            table: The name of the statement's table, with or without its keyspace.
+            times: The number of statements that fail.
+            applied: Whether each statement takes effect before it fails.
+        """
+        self._server.ask("fail", f"error={error}", f"text={text}", f"table={table}", f"times={times}", f"applied={applied}")
+
+    def hold(self, *, text: str = "", table: str = "") -> Hold:
+        """Stop the next matching statement before it runs. The arguments select statements as they do for fail."""
+        return Hold(self._server, self._server.ask("hold", f"text={text}", f"table={table}"))
+
+    def statements(self) -> list[Statement]:
+        """Return the last 10,000 statements since the start, the last checkpoint or the last reset, without USE and reads of system tables."""
+        return [parse_statement(word) for word in self._server.ask("statements").split()]
+
+    def advance(self, by: timedelta | float) -> None:
+        """Move the clock of TTLs and now() forward, by a timedelta or by seconds. Write timestamps keep the real time."""
+        seconds = by.total_seconds() if isinstance(by, timedelta) else by
+        self._server.ask("advance", f"by={seconds:f}s")
 
     def log(self) -> str:
         """Return what the nodes have logged so far. This also works after the database has stopped."""
@@ -98,7 +161,7 @@ class Node:
         self._server.ask("kill", self._index)
 
     def revive(self) -> None:
-        """Start a killed node again with its data, and return when clients can connect."""
+        """Start a killed node again with its data, and wait up to five seconds for its drivers to reconnect."""
         self._server.ask("revive", self._index)
 
     def cut_off(self) -> None:

@@ -21,10 +21,9 @@ class RingTest {
 
   @Test
   void quorumWorksWhileANodeIsKilled(Helenus db) {
-    var config = DriverConfigLoader.fromString("datastax-java-driver {"
-        + "basic.request { consistency = QUORUM, default-idempotence = true, timeout = 60s }, advanced.connection.init-query-timeout = 60s,"
-        + "advanced.netty { io-group.shutdown.quiet-period = 0, admin-group.shutdown.quiet-period = 0 } }");
-    try (var session = CqlSession.builder().addContactPoint(db.address()).withLocalDatacenter(db.datacenter()).withConfigLoader(config).build()) {
+    var config = DriverConfigLoader.fromString(db.driverConfig() + "datastax-java-driver {"
+        + "basic.request { consistency = QUORUM, default-idempotence = true, timeout = 60s }, advanced.connection.init-query-timeout = 60s }");
+    try (var session = CqlSession.builder().withConfigLoader(config).build()) {
       db.node(2).kill();
       var insert = SimpleStatement.newInstance("INSERT INTO shop.items (id, name) VALUES (2, 'saw')");
       session.execute(insert);

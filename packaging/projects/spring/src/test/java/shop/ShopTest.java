@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.github.helenusdb.Helenus;
 import io.github.helenusdb.HelenusExtension;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -18,19 +18,19 @@ import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
 /** A repository of Spring Data, set up as docs/testing.md shows. */
-@SpringBootTest(properties = {"spring.cassandra.keyspace-name=shop", "spring.cassandra.request.timeout=60s", "logging.level.root=warn"})
+@SpringBootTest(properties = {"spring.cassandra.request.timeout=60s", "logging.level.root=warn"})
 class ShopTest {
-  static final Helenus db = Helenus.options().cql(Path.of("schema.cql")).start();
-  @RegisterExtension static final HelenusExtension helenus = HelenusExtension.sharing(db);
+  static final Helenus db = Helenus.options().cql(Path.of("schema.cql")).keyspace("shop").start();
+  @RegisterExtension static final HelenusExtension helenus = HelenusExtension.resetting(db);
 
   @DynamicPropertySource
   static void connect(DynamicPropertyRegistry properties) {
-    properties.add("spring.cassandra.contact-points", () -> db.host() + ":" + db.port());
-    properties.add("spring.cassandra.local-datacenter", db::datacenter);
+    db.springProperties().forEach((name, value) -> properties.add(name, () -> value));
   }
 
-  @Test
+  @RepeatedTest(2)
   void savesAndFinds(@Autowired Items items) {
+    assertEquals(1, items.count());
     items.save(new Item(2, "saw"));
     assertEquals("hammer", items.findById(1).orElseThrow().name());
     assertEquals(2, items.count());

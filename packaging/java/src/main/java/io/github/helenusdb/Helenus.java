@@ -4,7 +4,11 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * A database for tests, which speaks Apache Cassandra's protocol. It runs in a process of its own, which ends with the JVM at the latest.
@@ -12,7 +16,7 @@ import java.util.List;
  *
  * <pre>{@code
  * try (var db = Helenus.start();
- *     var session = CqlSession.builder().addContactPoint(db.address()).withLocalDatacenter(db.datacenter()).build()) {
+ *     var session = CqlSession.builder().withConfigLoader(DriverConfigLoader.fromString(db.driverConfig())).build()) {
  *   session.execute("SELECT * FROM system.local");
  * }
  * }</pre>
@@ -21,8 +25,10 @@ public final class Helenus implements AutoCloseable {
   private final Server server;
   private final List<Node> nodes = new ArrayList<>();
   private final String datacenter;
+  private final String keyspace; // null if the option is not given
 
-  private Helenus(Server server, String started) {
+  private Helenus(Server server, String started, String keyspace) {
+    this.keyspace = keyspace;
     this.server = server;
     String[] parts = started.split(" ", 2);
     for (String address : parts[0].split(",")) {
@@ -38,7 +44,7 @@ public final class Helenus implements AutoCloseable {
 
   /** Returns the default options, from which other options are derived. */
   public static Options options() {
-    return new Options(List.of("start"));
+    return new Options(List.of("start"), null);
   }
 
   /** Returns the path of the program: the value of HELENUS_BIN, or else the program from the jar for this platform. */
@@ -61,9 +67,64 @@ public final class Helenus implements AutoCloseable {
     return address().getPort();
   }
 
-  /** Returns the name of the nodes' data center. */
+  /** Returns the name of the first node's data center. */
   public String datacenter() {
     return datacenter;
+  }
+
+  /** Returns the value of the option keyspace. */
+  public Optional<String> keyspace() {
+    return Optional.ofNullable(keyspace);
+  }
+
+  /** Returns the driver's settings for tests, for {@code DriverConfigLoader.fromString}. Settings that are appended to the text take precedence. */
+  public String driverConfig() {
+    return DriverSettings.config(this);
+  }
+
+  /** Returns the properties that make Spring Boot connect with the settings of {@link #driverConfig}. */
+  public Map<String, String> springProperties() {
+    return DriverSettings.spring(this);
+  }
+
+  /** Saves the rows, the schema, the roles and the clock. No node may be killed or cut off. */
+  public void checkpoint() {
+    checkpoint("");
+  }
+
+  /** Makes a {@link #checkpoint()} with a name. */
+  public void checkpoint(String name) {
+    server.ask("checkpoint", "name=" + name);
+  }
+
+  /** Returns to the checkpoint, revives and heals all nodes, and ends the effects of fail and hold. Sessions and prepared statements stay valid. */
+  public void reset() {
+    reset("");
+  }
+
+  /** Makes a {@link #reset()} to the checkpoint with a name. */
+  public void reset(String name) {
+    server.ask("reset", "name=" + name);
+  }
+
+  /** Makes the next matching statements fail. */
+  public void fail(Match match, Failure failure) {
+    server.ask("fail", "text=" + match.text, "table=" + match.table, "error=" + failure.error, "times=" + failure.times, "applied=" + failure.applied);
+  }
+
+  /** Stops the next matching statement before it runs. */
+  public Hold hold(Match match) {
+    return new Hold(server, server.ask("hold", "text=" + match.text, "table=" + match.table));
+  }
+
+  /** Returns the last 10,000 statements since the start, the last checkpoint or the last reset, without USE and reads of system tables. */
+  public List<SentStatement> statements() {
+    return Arrays.stream(server.ask("statements").split(" ")).filter(word -> !word.isEmpty()).map(SentStatement::new).collect(Collectors.toList());
+  }
+
+  /** Moves the clock of TTLs and now() forward. Write timestamps keep the real time. */
+  public void advance(Duration by) {
+    server.ask("advance", "by=" + by.toNanos() + "ns");
   }
 
   /** Returns all nodes. */
@@ -90,15 +151,17 @@ public final class Helenus implements AutoCloseable {
   /** The options of a database. They are immutable, so parallel tests can share them: each method returns a changed copy. */
   public static final class Options {
     private final List<String> request;
+    private final String keyspace;
 
-    private Options(List<String> request) {
+    private Options(List<String> request, String keyspace) {
       this.request = request;
+      this.keyspace = keyspace;
     }
 
     private Options with(String word) {
       List<String> longer = new ArrayList<>(request);
       longer.add(word);
-      return new Options(longer);
+      return new Options(longer, keyspace);
     }
 
     /** Sets the number of nodes, from 1 to 9. */
@@ -106,14 +169,34 @@ public final class Helenus implements AutoCloseable {
       return with("nodes=" + count);
     }
 
+    /** Adds a data center with its number of nodes, in place of {@link #nodes}. Clients connect to the first data center. */
+    public Options datacenter(String name, int nodes) {
+      return with("datacenter=" + name + "=" + nodes);
+    }
+
+    /** Sets the keyspace of the session, and of the tables that the CQL names without one. It is created unless the CQL creates it. */
+    public Options keyspace(String name) {
+      return new Options(request, name).with("keyspace=" + name);
+    }
+
     /** Sets a setting of cassandra.yaml on all nodes. The value is read as YAML. */
     public Options setting(String name, String value) {
       return with("setting=" + name + "=" + value);
     }
 
-    /** Adds a CQL file. A new database runs its files in the order in which they were added. */
+    /** Adds a CQL file or a folder of migrations. A new database runs its CQL in the order in which it was added. */
     public Options cql(Path file) {
       return with("cql=" + file);
+    }
+
+    /** Adds CQL statements. */
+    public Options cql(String text) {
+      return with("cql=" + text);
+    }
+
+    /** Adds a CQL file or a folder of migrations from the class path, which may be in a jar. */
+    public Options cqlResource(String name) {
+      return with("cql=" + Resources.locate(name));
     }
 
     /** Keeps the data in a folder instead of in memory. */
@@ -125,7 +208,7 @@ public final class Helenus implements AutoCloseable {
     public Helenus start() {
       Server server = new Server();
       try {
-        return new Helenus(server, server.ask(request.toArray(new String[0])));
+        return new Helenus(server, server.ask(request.toArray(new String[0])), keyspace);
       } catch (RuntimeException e) {
         server.end();
         throw e;
@@ -156,7 +239,7 @@ public final class Helenus implements AutoCloseable {
       server.ask("kill", index);
     }
 
-    /** Starts a killed node again with its data, and returns when clients can connect. */
+    /** Starts a killed node again with its data, and waits up to five seconds for its drivers to reconnect. */
     public void revive() {
       server.ask("revive", index);
     }
