@@ -24,7 +24,7 @@ const (
 type Node struct {
 	*localring.Node
 	db *DB
-	// lost holds the connections that drivers had when the node was last killed.
+	// lost holds the connections that drivers had before a kill or a chosen disconnection, until awaitDrivers has waited for them.
 	lost atomic.Pointer[[]server.Client]
 }
 

@@ -91,6 +91,16 @@ func placesOf(datacenters []Datacenter) (places []string, err error) {
 	return places, nil
 }
 
+// Fail makes the next matching statements fail. If they lose their connections, the next reset waits until the drivers are back.
+func (db *DB) Fail(f intercept.Failure) error {
+	if f.Error == intercept.Disconnect {
+		for _, n := range db.Nodes {
+			n.lost.CompareAndSwap(nil, new(n.drivers()))
+		}
+	}
+	return db.Interceptor.Fail(f)
+}
+
 // LogRefused logs the last statements that have failed since its previous call. An application often hides such errors from its test.
 func (db *DB) LogRefused() {
 	for _, s := range db.TakeRefused() {

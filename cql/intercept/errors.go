@@ -7,6 +7,9 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
+// Disconnect is the name of the failure that closes the client's connection.
+const Disconnect = "disconnect"
+
 // ErrDisconnect is the cause of a chosen error that must close the client's connection.
 var ErrDisconnect = errors.New("the test closes the connection")
 
@@ -15,7 +18,7 @@ var errorCodes = map[string]cql.ErrorCode{
 	"write_timeout": cql.CodeWriteTimeout, "read_timeout": cql.CodeReadTimeout, "write_failure": cql.CodeWriteFailure, "read_failure": cql.CodeReadFailure,
 	"cas_write_unknown": cql.CodeCASUnknown, "unavailable": cql.CodeUnavailable, "overloaded": cql.CodeOverloaded, "bootstrapping": cql.CodeBootstrapping,
 	"server_error": cql.CodeServer, "truncate_error": cql.CodeTruncate, "syntax_error": cql.CodeSyntax, "config_error": cql.CodeConfig,
-	"invalid": cql.CodeInvalid, "unauthorized": cql.CodeUnauthorized, "disconnect": cql.CodeServer,
+	"invalid": cql.CodeInvalid, "unauthorized": cql.CodeUnauthorized, Disconnect: cql.CodeServer,
 }
 
 // errorFor returns the named error. Its details say that no replica has answered, and have the request's level and type of write, because
@@ -31,7 +34,7 @@ func errorFor(name string, q *Request) *cql.Error {
 		cql.CodeCASUnknown:   &cql.CASUnknown{Consistency: q.Level, BlockFor: 1},
 		cql.CodeUnavailable:  &cql.Unavailable{Consistency: q.Level, Required: 1},
 	}[e.Code]
-	if name == "disconnect" {
+	if name == Disconnect {
 		e.Cause = ErrDisconnect
 	}
 	return e

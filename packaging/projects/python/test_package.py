@@ -11,7 +11,7 @@ from pathlib import Path
 import helenus
 import pytest
 from cassandra import ConsistencyLevel
-from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile
+from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile, NoHostAvailable
 from cassandra.policies import FallthroughRetryPolicy, WhiteListRoundRobinPolicy
 
 WRITE_TO_ALL = "CONSISTENCY ALL; INSERT INTO shop.items (id, name) VALUES (2, 'saw')"
@@ -73,6 +73,17 @@ def test_rolling_restart(nodes: int) -> None:
             node.kill()
             node.revive()
             session.execute("SELECT * FROM carts")
+
+
+def test_reset_awaits_a_disconnected_driver() -> None:
+    with helenus.start(cql="migrations", keyspace="shop") as db, Cluster(**db.cluster_options) as cluster:
+        session = cluster.connect(db.keyspace)
+        db.checkpoint()
+        db.fail("disconnect")
+        with pytest.raises(NoHostAvailable):
+            session.execute("SELECT * FROM carts")
+        db.reset()
+        session.execute("SELECT * FROM carts")
 
 
 def test_failed_test_shows_its_refused_statements(tmp_path: Path) -> None:
