@@ -62,14 +62,14 @@ func (s state) asOf(now int64) Event {
 // states holds the states that last.
 type states map[stateKey]state
 
-// follow begins or ends a state if the event says so, and returns the events to store.
+// follow begins or ends a state if the event says so, and returns the events to store. Another text or cause begins another state.
 func (all states) follow(e Event, now int64) (stored []Event) {
 	if !e.begins() && e.Kind.Ends() == "" {
 		return []Event{e}
 	}
 	old, lasts := all[e.key()]
 	switch {
-	case lasts && e.begins() && e.Text == old.Text, !lasts && e.Kind == event.Well:
+	case lasts && e.begins() && e.Text == old.Text && e.Cause == old.Cause, !lasts && e.Kind == event.Well:
 		return nil
 	case lasts:
 		ended := old.asOf(now)

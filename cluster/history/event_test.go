@@ -47,6 +47,14 @@ func TestStates(t *testing.T) {
 	})
 }
 
+func TestNewCauseIsNewState(t *testing.T) {
+	all := states{}
+	all.follow(Event{At: day, Kind: event.Sick, Cause: "behind"}, day)
+	if stored := all.follow(Event{At: day, Kind: event.Sick, Cause: "ahead"}, day); len(stored) != 2 || stored[0].End == 0 || stored[1].End != 0 {
+		t.Errorf("%+v", stored)
+	}
+}
+
 func TestStateAcrossLeapOfClock(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		all := states{}
