@@ -186,7 +186,8 @@ type told[T any] struct {
 
 func ask[T any](ctx context.Context, s *Service, q question, patience time.Duration) (all []told[T]) {
 	text, _ := json.Marshal(q) // plain data cannot fail
-	for _, a := range s.o.Node.Inspector.AskAll(ctx, string(text), patience) {
+	// A schema change waits for the known statements, and a sick node must not hold it up.
+	for _, a := range s.o.Node.Inspector.AskAll(ctx, string(text), patience, q.Known != "") {
 		t := told[T]{Asked: a.Asked}
 		if a.Silence == "" && json.Unmarshal(a.Body, &t.answer) != nil {
 			t.Silence, t.answer = admin.NoAnswer, nil

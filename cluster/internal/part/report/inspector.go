@@ -118,6 +118,11 @@ type told[T any] struct {
 
 // askAll asks all members at once, this node too, and returns their answers in the order of their addresses.
 func askAll[T any](ctx context.Context, in *Inspector, question string, patience time.Duration) []told[T] {
+	return askMembers[T](ctx, in, question, patience, false)
+}
+
+// askMembers is askAll. With skipSick, a sick peer is not asked, and counts as silent.
+func askMembers[T any](ctx context.Context, in *Inspector, question string, patience time.Duration, skipSick bool) []told[T] {
 	s := in.rep.opts.Cluster.State()
 	all := make([]told[T], len(s.Topology.Nodes()))
 	var asking sync.WaitGroup
@@ -125,6 +130,10 @@ func askAll[T any](ctx context.Context, in *Inspector, question string, patience
 		t := &all[i]
 		if t.node = s.Meta.Shown(x); !in.rep.opts.Cluster.Alive(x) {
 			t.silence = admin.Down
+			continue
+		}
+		if skipSick && in.rep.opts.Suspects.IsSick(x.Internode) {
+			t.silence = admin.NoAnswer
 			continue
 		}
 		asking.Go(func() {
