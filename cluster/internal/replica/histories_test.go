@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/internal/testutil/serializable"
+	"github.com/helenusdb/helenus/storage/request"
 )
 
 const (
@@ -141,6 +142,14 @@ func (s *stage) minority() {
 	s.pass(afterLease)
 }
 
+// votesOn reports whether a node stores Paxos state for a key.
+func (n *node) votesOn(key []byte) bool {
+	it, err := n.engine.Read(n.life, &request.Read{Table: paxosTable, Keys: [][]byte{key}, Now: n.host.Now().Unix()})
+	n.must(err)
+	defer it.Close()
+	return it.NextPartition() && it.NextRow() != nil
+}
+
 // histories are the orders of events for which the protocol has a rule.
 var histories = map[string]func(*stage){
 	"the coordinator dies when one partition has accepted": func(s *stage) {
@@ -202,9 +211,40 @@ var histories = map[string]func(*stage){
 		for _, n := range s.nodes {
 			n.purgeVotes()
 		}
+		if s.as[1].votesOn(s.partition(s.a).Key) {
+			s.t.Error("a voter keeps its state for a node that is down")
+		}
 		s.fault(2, nil)
 		s.without([]*node{s.as[2], s.bs[2]}, s.both(), nil)
 		s.ends(1, 0)
+	},
+	"a majority has accepted, and is away while the others purge": func(s *stage) {
+		s.hold(s.p, accepts, s.as[2], s.bs[2])
+		s.hold(s.p, commits, s.nodes...)
+		s.begin(s.p, nil, s.both())
+		s.kill(s.p)
+		for _, n := range slices.Concat(s.as[:2], s.bs[:2]) {
+			n.crash()
+		}
+		s.pass(10 * s.keep)
+		s.ends(1, 1)
+	},
+	"a voter is away with the first ballot of a transaction that is half rescued": func(s *stage) {
+		s.hold(s.p, accepts, s.as[2], s.bs[2])
+		s.hold(s.p, commits, s.as...)
+		s.begin(s.p, nil, s.both())
+		s.kill(s.p)
+		s.as[0].crash()
+		for _, n := range s.nodes {
+			s.hold(n, accepts, s.as[2])
+		}
+		s.pass(10 * s.keep)
+		s.fault(2, nil)
+		s.as[1].crash()
+		s.holds = nil
+		s.pass(afterLease)
+		s.without(nil, s.both(), nil)
+		s.ends(1, 1)
 	},
 	"a late finish meets the next mark": func(s *stage) {
 		late := s.hold(s.p, finishes, s.as...)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -114,11 +115,14 @@ func (r *Runner) recoverAbandoned(ctx context.Context, c *coordinator.Coordinato
 // holds is called the horizon. The second step announces the horizon to the voters, which may then drop older state.
 //
 // State is never dropped because of its age alone. A node that is down may still store a proposal, and only the other voters' state shows
-// that this proposal was aborted.
+// that this proposal was aborted. The horizon shows that too, so it is enough if a majority of each partition's voters takes part.
 func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 	v := r.voter
-	nodes, epoch, overUpTo := v.Nodes(), v.Epoch(), v.Now().Add(-v.Keep).UnixMicro()
-	if v.horizon.Load().Bar > overUpTo-v.Keep.Microseconds()/2 { // another node has just done it
+	epoch, overUpTo, members := v.Epoch(), v.Now().Add(-v.Keep).UnixMicro(), v.Nodes()
+	nodes := sliceutil.Filter(members, func(n *ring.Node) bool { return n.ID == v.Self || c.Network().Alive(n) })
+	partial := len(nodes) < len(members)
+	justDone := v.horizon.Load().Bar > overUpTo-v.Keep.Microseconds()/2 // by another node
+	if justDone || partial && !v.haveMajorities(nodes) {
 		done()
 		return
 	}
@@ -128,6 +132,9 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 			return
 		}
 		for _, s := range all {
+			if partial { // an absent voter may hold a committed transaction under an earlier ballot than this voter does
+				overUpTo = min(overUpTo, s.First-1)
+			}
 			// The time that the second step announces must not be ahead of the slowest clock. After a partition's Paxos state is dropped,
 			// the partition's TTLs are checked against the announced time. If that time were ahead, rows would expire early.
 			if overUpTo = min(overUpTo, s.Oldest-1); s.Now != 0 {
@@ -139,4 +146,19 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 		v.Clock.AfterFunc(v.Keep, func() { v.command(c, nodes, order{Raise: horizon{Over: overUpTo}}, func([]status, error) {}) })
 		done()
 	})
+}
+
+// haveMajorities reports whether some nodes include a majority of the voters of each partition, both before and after a running move.
+func (v *Voter) haveMajorities(nodes []*ring.Node) bool {
+	lacking := func(voters []*ring.Node) bool {
+		return sliceutil.Count(voters, func(n *ring.Node) bool { return ring.Has(nodes, n.ID) }) <= len(voters)/2
+	}
+	for _, t := range v.Engine.Tables() {
+		for p := v.Placement(t); p != nil && t.Transactional(); p = p.Other() {
+			if slices.ContainsFunc(p.Sets(), lacking) {
+				return false
+			}
+		}
+	}
+	return true
 }

@@ -28,8 +28,8 @@ type intents struct {
 // the transaction.
 type withIntent struct {
 	partition
-	// ballot is the time of the ballot under which the voter has accepted the transaction.
-	ballot int64
+	// ballot is the time of the ballot under which the voter has accepted the transaction, and first is that of its first ballot.
+	ballot, first int64
 	// This list holds all partitions of the transaction.
 	partitions []partition
 	// This is the time at which this voter first listed the transaction as unfinished.
@@ -47,7 +47,7 @@ func (m *intents) note(entries []entry, now time.Time) {
 		if e := &entries[i]; e.intent == nil {
 			delete(m.in, e.partition)
 		} else if m.in[e.partition].ballot != e.accepted.Time {
-			m.in[e.partition] = withIntent{e.partition, e.accepted.Time, e.intent.partitions, now}
+			m.in[e.partition] = withIntent{e.partition, e.accepted.Time, e.intent.id.Time, e.intent.partitions, now}
 		}
 	}
 }

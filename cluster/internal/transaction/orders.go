@@ -38,6 +38,8 @@ type status struct {
 	Lacking bool
 	// Oldest is the ballot time of the voter's oldest unfinished transaction. It is the greatest int64 if there is no such transaction.
 	Oldest int64
+	// First is like Oldest, but counts a recovered transaction with its first ballot. Earlier versions leave it 0.
+	First int64
 	// Closed counts the voter's unfinished transactions that use a closed table, which is a table that accepts no new transactions.
 	Closed int
 	// Rescues is a number that changes whenever the voter accepts a recovered transaction in a closed table. It also changes when the
@@ -93,7 +95,7 @@ func (v *Voter) obey(body []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	s := status{Oldest: math.MaxInt64}
+	s := status{Oldest: math.MaxInt64, First: math.MaxInt64}
 	if now := v.Clock.Now(); o.Hold != 0 {
 		s.Held = v.holds.set(o.Hold, now, now.Add(o.For))
 	}
@@ -107,7 +109,7 @@ func (v *Voter) obey(body []byte) ([]byte, error) {
 		return nil, err
 	}
 	for _, m := range all {
-		if s.Oldest = min(s.Oldest, m.ballot); v.anyClosed(m.partitions) {
+		if s.Oldest, s.First = min(s.Oldest, m.ballot), min(s.First, m.first); v.anyClosed(m.partitions) {
 			s.Closed++
 		}
 	}
