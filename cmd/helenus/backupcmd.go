@@ -134,6 +134,9 @@ func backupCommand() *cobra.Command {
 		if keep > 0 && len(o.Keyspaces) > 0 {
 			return usageError{errors.New("--keep needs a backup of all keyspaces, because it removes older backups of every keyspace"), cmd}
 		}
+		if o.Shared && o.Name == "" || !o.Shared && cmd.Flags().Changed("shared-wait") {
+			return usageError{errors.New("--shared-wait needs --shared, and --shared needs the same --name for all nodes"), cmd}
+		}
 		c, err := f.connect(ctx, cmd)
 		if err != nil {
 			return err
@@ -144,6 +147,12 @@ func backupCommand() *cobra.Command {
 		bar := progressbar.New(cmd.OutOrStdout(), progressbar.Bytes)
 		defer bar.Close()
 		o.Name, o.Jobs, o.Report = cmp.Or(o.Name, time.Now().UTC().Format("20060102T150405Z")), f.jobs, &backup.Report{Out: bar}
+		if o.Shared && !c.Leads() {
+			if err = backup.Contribute(ctx, c, s, o); err == nil {
+				fmt.Fprintf(bar, "This node's share of backup %s is in the store: %v\n", o.Name, o.Report)
+			}
+			return err
+		}
 		m, err := backup.Create(ctx, c, s, o)
 		if err != nil {
 			return err
@@ -159,6 +168,8 @@ func backupCommand() *cobra.Command {
 	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "copy only these keyspaces; system_auth has the roles")
 	fs.Uint16Var(&keep, "keep", 0, "afterwards keep this many backups of the whole cluster, and remove older ones (default: remove none)")
 	fs.BoolVar(&o.Verify, "verify", false, "read every SSTable back from the store, and replace damaged ones")
+	fs.BoolVar(&o.Shared, "shared", false, "copy only the files of the first --host, while the same command runs for each other node")
+	fs.DurationVar(&o.SharedWait, "shared-wait", time.Hour, "how long to wait for those commands while no file arrives")
 	fs.BoolVar(&plain, "plain", false, "allow a plain backup of nodes that encrypt their files")
 	cmd.MarkFlagsMutuallyExclusive("plain", "encrypt")
 	fs.BoolVar(&f.skipDown, "skip-down", false, "leave out nodes that are down, if every range has a replica that is up")

@@ -19,12 +19,23 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
+      {{- if $.Values.backup.perNode }}
+      completionMode: Indexed
+      completions: {{ include "helenus.size" $ }}
+      parallelism: {{ include "helenus.size" $ }}
+      backoffLimitPerIndex: 3
+      {{- else }}
       backoffLimit: 3
+      {{- end }}
       activeDeadlineSeconds: {{ $.Values.backup.deadlineSeconds | default 43200 | int }}
       template:
         metadata: {{ $metadata }}
         spec:
           {{- $script := print "exec helenus backup " $ring }}
+          {{- if $.Values.backup.perNode }}
+          {{- /* The host name of such a pod is the job's name and the pod's index. */}}
+          {{- $script = print `FIRST=$(printf "$PODS" "$JOB_COMPLETION_INDEX"); ` $script ` --shared --name "${HOSTNAME%-*}"` }}
+          {{- end }}
           {{- with $.Values.backup.keep }}
           {{- $script = print $script " --keep " (int .) }}
           {{- end }}

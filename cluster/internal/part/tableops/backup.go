@@ -42,7 +42,7 @@ func (ops *Service) Layout() admin.Layout {
 	}
 	for _, x := range s.Topology.Nodes() {
 		if len(x.Tokens) > 0 {
-			l.Nodes = append(l.Nodes, admin.LayoutNode{Host: x.ID, Address: x.Internode.Addr(), DC: x.DC, Up: ops.opts.Cluster.Alive(x)})
+			l.Nodes = append(l.Nodes, admin.LayoutNode{Host: x.ID, Address: x.Internode.Addr(), DC: x.DC, Up: ops.opts.Cluster.Alive(x) && !s.Meta.IsLost(x.ID)})
 		}
 	}
 	l.Schema = sliceutil.Append(l.Schema, s.Snapshot.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })

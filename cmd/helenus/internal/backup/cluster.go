@@ -21,7 +21,13 @@ import (
 )
 
 // Cluster holds the clients for the admin endpoints of a cluster's nodes.
-type Cluster struct{ nodes []*node }
+type Cluster struct {
+	nodes []*node
+	// members is the ring that Connect has found.
+	members []admin.LayoutNode
+	// again repeats the call of Connect.
+	again func(context.Context) (*Cluster, error)
+}
 
 type node struct {
 	*nodetool.Client
@@ -39,14 +45,15 @@ const (
 // expected at its internode address, on the same admin port as the first given address. If skipDown is set, Connect leaves out the nodes
 // that the first node sees as down.
 func Connect(ctx context.Context, addresses []string, access nodetool.Access, skipDown bool) (*Cluster, error) {
-	c := &Cluster{}
+	c := &Cluster{again: func(ctx context.Context) (*Cluster, error) { return Connect(ctx, addresses, access, skipDown) }}
 	for _, a := range addresses {
 		if err := c.add(ctx, AdminAddress(a), access); err != nil {
 			return nil, err
 		}
 	}
 	_, port, _ := net.SplitHostPort(c.nodes[0].address)
-	for _, x := range c.layout().Nodes {
+	c.members = c.layout().Nodes
+	for _, x := range c.members {
 		if c.node(x.Host) != nil || !x.Up && skipDown {
 			continue
 		}
@@ -62,6 +69,15 @@ func Connect(ctx context.Context, addresses []string, access nodetool.Access, sk
 		}
 	}
 	return c, nil
+}
+
+// reconnect finds the nodes anew.
+func (c *Cluster) reconnect(ctx context.Context) error {
+	fresh, err := c.again(ctx)
+	if err == nil {
+		*c = *fresh
+	}
+	return err
 }
 
 // AdminAddress adds the default port to a host that has none.
@@ -159,27 +175,31 @@ func (c *Cluster) shapeOn(n *node) (shape, error) {
 	return out, nil
 }
 
-// agree waits until no data are moving between nodes, and all nodes have the same schema for the given keyspaces. An empty list means all
-// keyspaces. The schema of other keyspaces may keep changing.
-func (c *Cluster) agree(ctx context.Context, keyspaces []string) (shape, error) {
-	members := c.layout().Nodes
+var errOtherMembers = errors.New("a node has joined or left meanwhile")
+
+// agree waits until all nodes have the same ring, and the same schema for the given keyspaces. An empty list means all keyspaces. The
+// schema of other keyspaces may keep changing. If atRest is set, agree also waits until no data are moving between nodes.
+func (c *Cluster) agree(ctx context.Context, keyspaces []string, atRest bool) (shape, error) {
 	sameMembers := func(n *node) bool {
-		return slices.EqualFunc(members, n.Nodes, func(a, b admin.LayoutNode) bool { return a.Host == b.Host })
+		return slices.EqualFunc(c.members, n.Nodes, func(a, b admin.LayoutNode) bool { return a.Host == b.Host })
 	}
 	for began := time.Now(); ; {
 		if err := c.each(func(_ int, n *node) error { return n.refresh(ctx) }); err != nil {
 			return nil, err
 		}
 		if !sameMembers(c.nodes[0]) {
-			return nil, errors.New("a node has joined or left meanwhile")
+			return nil, errOtherMembers
 		}
 		first, err := c.shapeOn(c.nodes[0])
 		if err != nil {
 			return nil, err
 		}
 		if sliceutil.All(c.nodes, func(n *node) bool {
-			if n.Moving || n.Epoch == c.layout().Epoch {
-				return !n.Moving
+			if n.Moving || c.layout().Moving { // any epoch may switch the reads to other replicas
+				return !atRest && n.Epoch == c.layout().Epoch
+			}
+			if n.Epoch == c.layout().Epoch {
+				return true
 			}
 			other, err := c.shapeOn(n)
 			return err == nil && sameMembers(n) && first.same(other, keyspaces)

@@ -33,7 +33,11 @@ type Options struct {
 	Jobs int
 	// Verify reads every SSTable back from the store, and copies again those that were damaged there.
 	Verify bool
-	Report *Report
+	// Shared says that one process runs for each node, and copies the SSTables of that node. SharedWait is how long a process waits for
+	// the others while they make no progress.
+	Shared     bool
+	SharedWait time.Duration
+	Report     *Report
 }
 
 const (
@@ -44,7 +48,7 @@ const (
 	snapshotTries = 5
 )
 
-// Create makes a backup, or continues the incomplete one of that name.
+// Create makes a backup, or continues the incomplete one of that name. In a shared backup, only the process that Leads calls it.
 func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, error) {
 	var release func()
 	m, err := load(ctx, s, o.Name)
@@ -103,9 +107,16 @@ func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(sl
 
 // begin takes a snapshot on all nodes while they agree on the schema and the ring, and writes the list of its SSTables to the store. The
 // nodes protect the snapshot from being cleared until release is called.
+//
+// During a move, the backup takes each range from the replicas that serve its reads. It begins again if the reads switch meanwhile.
 func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, release func(), err error) {
 	for try := range snapshotTries {
-		before, err := c.agree(ctx, o.Keyspaces)
+		before, err := c.agree(ctx, o.Keyspaces, false)
+		if errors.Is(err, errOtherMembers) {
+			if err = c.reconnect(ctx); err == nil {
+				continue
+			}
+		}
 		if err == nil {
 			m, err = plan(ctx, c, o)
 		}
@@ -114,7 +125,9 @@ func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, r
 		}
 		release = c.hold(ctx, m)
 		err = c.betweenTransactions(ctx, m, try, o.Report, func() error { return c.snapshot(ctx, m) })
-		if after, lost := c.agree(ctx, m.Keyspaces); lost != nil {
+		if after, lost := c.agree(ctx, m.Keyspaces, false); errors.Is(lost, errOtherMembers) {
+			err = nil
+		} else if lost != nil {
 			err = cmp.Or(err, lost)
 		} else if !before.same(after, m.Keyspaces) || (errors.Is(err, errNotHeld) || errors.Is(err, errLacking)) && try < snapshotTries-1 {
 			err = nil
@@ -218,8 +231,32 @@ func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) err
 	if moved := m.avoidArchived(objects); moved > 0 {
 		o.Report.printf("The store has archived %d SSTables of this backup, so they are copied again", moved)
 	}
-	err = parallel(ctx, o.Jobs, len(m.SSTables), func(ctx context.Context, i int) error {
-		x := &m.SSTables[i]
+	own, others := m.shares(c, o)
+	if err = upload(ctx, c, s, m, own, objects, o); err == nil && len(others) > 0 {
+		if objects, err = awaitShares(ctx, s, others, o); err == nil {
+			err = upload(ctx, c, s, m, others, objects, o)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	text, err := m.describe()
+	if err != nil {
+		return err
+	}
+	if _, err := put(ctx, s, m.key(schemaFile), int64(text.Len()), text); err != nil {
+		return err
+	}
+	if err := cmp.Or(m.account(), checkListed(ctx, s, m.SSTables)); err != nil {
+		return err
+	}
+	return putJSON(ctx, s, m.key(manifestFile), m)
+}
+
+// upload copies those of the listed SSTables that are not among the objects of the store.
+func upload(ctx context.Context, c *Cluster, s Store, m *Manifest, list []*SSTable, objects map[string]objectstore.Object, o *Options) error {
+	return parallel(ctx, o.Jobs, len(list), func(ctx context.Context, i int) error {
+		x := list[i]
 		moved := &transfer{report: o.Report, size: x.size(), passes: 1}
 		err := x.find(ctx, s, objects)
 		if err == nil && o.Verify {
@@ -236,20 +273,6 @@ func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) err
 		}
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	text, err := m.describe()
-	if err != nil {
-		return err
-	}
-	if _, err := put(ctx, s, m.key(schemaFile), int64(text.Len()), text); err != nil {
-		return err
-	}
-	if err := cmp.Or(m.account(), checkListed(ctx, s, m.SSTables)); err != nil {
-		return err
-	}
-	return putJSON(ctx, s, m.key(manifestFile), m)
 }
 
 // listSSTables returns each SSTable file in the store, keyed by the object's key in lower case. Lower case is needed for file

@@ -83,7 +83,7 @@ func (r *restorer) restoreFeeds(ctx context.Context) {
 }
 
 func (r *restorer) readSchema(ctx context.Context) (err error) {
-	if _, err = r.cluster.agree(ctx, r.Keyspaces); err == nil {
+	if _, err = r.cluster.agree(ctx, r.Keyspaces, true); err == nil {
 		r.current, err = decodeSchema(r.cluster.layout().Schema)
 	}
 	return err
