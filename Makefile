@@ -26,7 +26,7 @@ RELEASED ?= eac56afa 11f918d7 ba541cb4
 # It also upgrades the running change feeds of these builds.
 WITH_FEEDS ?= 11f918d7 ba541cb4
 
-NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year model indexes powercuts small sweep hurried first-starts abuse multiply instructions \
+NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year month model indexes powercuts small sweep hurried first-starts abuse multiply instructions \
 	clients tutorial sstables encryption stores feeds medusa migrate migrate-live versions alerts platforms kubernetes release-test
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
@@ -129,7 +129,7 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 	TEST_TIER=2 $(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
 
 ##@ Long campaigns of generated cases
-.PHONY: fuzz model indexes powercuts small sweep hurried first-starts simulate simulate-large simulate-repair year simulate-migration badweek versions planted abuse multiply
+.PHONY: fuzz model indexes powercuts small sweep hurried first-starts simulate simulate-large simulate-repair year month simulate-migration badweek versions planted abuse multiply
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
@@ -167,6 +167,9 @@ simulate-large: ## a simulated ring of 200 nodes through a rolling restart, a jo
 
 simulate-repair: ## three nodes through 500 histories of restores, old timestamps, lost files and months of being off
 	TEST_SEEDS=500 $(GO) test -tags invariants ./cluster -run 'TestRepairedIsTrue|TestRefillKeepsPromise' -count=1 -timeout 0
+
+month: ## a hundred nodes in two data centers through 30 short days, with one node always down and one always joining
+	MONTH_NODES=100 MONTH_DAYS=30 $(GO) test -tags invariants ./cmd/helenus/internal/sweep -run TestMonth -count=1 -timeout 0 -v
 
 year: ## a node and a ring through a year of daily work, after which nothing may have grown by more than 10%
 	$(GO) test ./cluster/internal/agetest -run TestYear -count=1 -timeout 0 -v
@@ -313,7 +316,8 @@ bench-neighbours: build ## what a light client feels beside nine kinds of flood,
 bench-transactions: build ## transfers between accounts on one node and on three, beside Cassandra 6.0-alpha2 (needs Java and Maven)
 	cd integration && for nodes in 1 3; do $(GO) run ./bench -transfers $$nodes -seconds 5 -warmup $$((30 + 30 * nodes)) $(BENCHFLAGS) $(CURDIR)/$(BIN) || exit; done
 
-bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and the speed of a stream
+bench-grow: build .cache/helenus-ba541cb4 ## doubling a ring beside 0.2.0, adding a node to a ring with 2 GiB beside Cassandra, and the speed of a stream
+	cd integration && $(GO) run ./bench -grow 192 -double $(CURDIR)/.cache/helenus-ba541cb4 $(CURDIR)/$(BIN)
 	cd integration && $(GO) run ./bench -grow 2048 $(CURDIR)/$(BIN)
 	$(GO) test ./cluster/stream -run '^$$' -bench Pull -benchtime 3x
 

@@ -256,7 +256,7 @@ func TestCopyWithRowsOfFastClock(t *testing.T) {
 			harness.Await(t, "the tombstones are old enough", func() bool {
 				time.Sleep(200 * time.Millisecond)
 				s.repair(admin.RepairOptions{Full: true}, "successfully")
-				from, _ := s.nodes[0].retention.PurgeLimit(s.nodes[0].Schema().ByID.At(s.table.ID))
+				from := s.nodes[0].retention.PurgeLimit(s.nodes[0].Schema().ByID.At(s.table.ID)).Earliest()
 				return from > deleted+1
 			})
 			s.compact(s.nodes...)

@@ -83,7 +83,8 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats
 	}
 	n.events = &tableevents.Log{
 		Engine: n.engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
-		Exists: func(id schema.UUID) bool { return n.Schema().ByID.Has(id) },
+		AllowsAddenda: func() bool { return n.view.Metadata().IsWide() },
+		Exists:        func(id schema.UUID) bool { return n.Schema().ByID.Has(id) },
 	}
 	n.store = localdata.New(localdata.Options{Cluster: n.view, Meta: n.meta, Clock: n.clock, Engine: n.engine})
 	n.viewRecords = viewbuild.NewRecords(viewbuild.RecordsOptions{

@@ -72,7 +72,7 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	n.forgetTables(gone, next.Schema)
 	n.Clients.CheckNodeEvents()
 	n.Members.Look()
-	n.Repairs.Look(old != next.Schema && next.AtRest())
+	n.Repairs.Look(old != next.Schema || !next.AtRest())
 	for _, e := range events {
 		for _, f := range n.listeners {
 			f(e)

@@ -172,7 +172,7 @@ func (n *Node) assembleUpkeep() {
 		Engine: n.engine, Store: n.store, Replica: n.replica, Coordinator: n.coord, Gaps: n.gaps, Ballots: n.ballots,
 		Clients: n.Clients, Gossiper: n.Gossiper, Hints: n.Hints, Views: n.Views, Distance: n.roster.distance,
 		NewPeerEvents: newPeerEvents, Whole: whole, Dir: n.opts.Dir, FS: n.opts.FS, JoinerPatience: n.opts.peers().JoinerPatience,
-		Log: n.opts.Log, Partitioner: n.opts.Partitioner, Streams: n.opts.Streams, SweepWindow: n.opts.sweepWindow(),
+		Log: n.opts.Log, Partitioner: n.opts.Partitioner, Streams: n.opts.Streams, JointMoves: n.opts.JointMoves, SweepWindow: n.opts.sweepWindow(),
 	})
 	n.Founding = founding.New(founding.Options{
 		Life: n.life, Cluster: n.view, Meta: n.meta, Peers: n.peers, UUIDs: n.uuids, Engine: n.engine, Coordinator: n.coord,

@@ -53,6 +53,8 @@ type Options struct {
 	// PurgeByTime stands for the setting "tombstone_gc: timeout". Tombstones are then purged after gc_grace_seconds, without waiting for a
 	// repair.
 	PurgeByTime bool
+	// JointMoves is the setting joint_moves: "always", "never", or else automatic.
+	JointMoves string
 
 	// FeedSinks holds the sinks that change feeds may name.
 	FeedSinks map[string]FeedSink

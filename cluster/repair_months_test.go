@@ -448,7 +448,7 @@ func (m *months) expectPurge() {
 		m.round()
 	}
 	for _, n := range m.nodes {
-		if from, _ := n.retention.PurgeLimit(m.table); from < m.now().Add(-day).Unix() {
+		if from := n.retention.PurgeLimit(m.table).Earliest(); from < m.now().Add(-day).Unix() {
 			m.t.Errorf("after two repairs a node still keeps the tombstones since %v", time.Unix(from, 0))
 		}
 	}

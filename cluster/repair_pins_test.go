@@ -22,7 +22,7 @@ func TestLossIsNotRepaired(t *testing.T) {
 		n := m.nodes[2]
 		expect := func(after string, purges bool) {
 			t.Helper()
-			if from, _ := n.retention.PurgeLimit(m.table); from > m.now().Add(-day).Unix() != purges {
+			if from := n.retention.PurgeLimit(m.table).Earliest(); from > m.now().Add(-day).Unix() != purges {
 				t.Fatalf("after %s, tombstones are kept since %v", after, time.Unix(from, 0))
 			}
 		}

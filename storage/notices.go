@@ -96,14 +96,15 @@ func saveNotices(e *Engine) {
 // purgeLimit returns CompactionOptions.PurgeLimit, except that a table keeps all tombstones while this node has an order for its scan. An
 // imported tombstone may be of any age, and only the scan can tell a feed's consumer of it.
 func purgeLimit(e *Engine) compaction.PurgeLimit {
-	return func(t *schema.Table) (from int64, shared bool) {
-		if from = math.MaxInt64; e.opts.Compaction.PurgeLimit != nil {
-			from, shared = e.opts.Compaction.PurgeLimit(t)
+	return func(t *schema.Table) compaction.Limit {
+		l := compaction.Limit{From: math.MaxInt64}
+		if e.opts.Compaction.PurgeLimit != nil {
+			l = e.opts.Compaction.PurgeLimit(t)
 		}
 		if e.notices.HasOrder(t.ID) {
-			from = min(from, row.LongAgo+1)
+			l.From = min(l.From, row.LongAgo+1)
 		}
-		return from, shared
+		return l
 	}
 }
 

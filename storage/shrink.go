@@ -59,7 +59,7 @@ func (e *Engine) memoryPurger(t *schema.Table) merge.Purger {
 	p := purgeLimit(e).Purger(t, now)
 	// An in-memory peer keeps the rows of a range that it gives away. If it regains the range, it needs every tombstone.
 	if peers := e.hooks.Load().HasPeers; peers != nil && peers() && t.Keyspace != "system" {
-		p.GCBefore = 0
+		p.KeepTombstones()
 	}
 	return p
 }

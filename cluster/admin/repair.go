@@ -55,6 +55,8 @@ type ScheduledRepair struct {
 	Running bool  `json:"running,omitempty"`
 	// Failure is the error of the last attempt, if that attempt failed.
 	Failure string `json:"failure,omitempty"`
+	// Obstacle is the reason why the range could not be repaired now, if there is one.
+	Obstacle string `json:"obstacle,omitempty"`
 }
 
 // RepairOptions select the ranges and replicas of a repair.

@@ -1,8 +1,13 @@
 package admin
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize/english"
 
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -49,12 +54,38 @@ type Status struct {
 	Note      string `json:"note,omitempty"`
 	// Owed lists the rows that nodes keep because their owners may lack them.
 	Owed []Debt `json:"owed,omitempty"`
+	// Changes describes the running moves.
+	Changes []RingChange `json:"changes,omitempty"`
 	// Waits holds a message for each node that the cluster is waiting for. Each message names the command that ends the wait.
 	Waits []string `json:"waits,omitempty"`
 	// Clocks holds warnings if this node's clock is wrong, or if a peer's clock is more than a second off.
 	Clocks []string `json:"clocks,omitempty"`
 	// Namesakes holds a warning for each seed or caller that belongs to another cluster of the same name.
 	Namesakes []string `json:"namesakes,omitempty"`
+}
+
+// RingChange is the progress of a move, and of the joins that wait for it.
+type RingChange struct {
+	// Operation is the name that nodetool netstats gives to the move. Keyspace is set if the move changes that keyspace's replication.
+	Operation string `json:"operation"`
+	Keyspace  string `json:"keyspace,omitempty"`
+	// Nodes counts the nodes that move together, and Queued the nodes that will join afterwards.
+	Nodes  int `json:"nodes"`
+	Queued int `json:"queued"`
+	// Done is a fraction of the whole change. It is an estimate, and so is SecondsLeft, which is 0 while it is unknown.
+	Done        float64 `json:"done"`
+	SecondsLeft int64   `json:"seconds_left"`
+}
+
+func (c RingChange) String() string {
+	text := c.Operation + " of " + cmp.Or(c.Keyspace, english.Plural(c.Nodes, "node", ""))
+	if c.Queued > 0 {
+		text += fmt.Sprintf(", and then of %d more,", c.Queued)
+	}
+	if text += fmt.Sprintf(" is %d%% done.", int(100*c.Done)); c.SecondsLeft > 0 {
+		text += fmt.Sprintf(" About %v are left.", time.Duration(c.SecondsLeft)*time.Second)
+	}
+	return text
 }
 
 // UnknownLoad is the load of a node that has not reported one.

@@ -24,8 +24,8 @@ type Cluster struct {
 	Nodes []Node
 	// Keyspaces holds the replica placement of system_auth and of each user keyspace, by name.
 	Keyspaces map[string]*ring.Placement
-	// Moving says that token ranges are moving to other replicas.
-	Moving bool
+	// Voters lists the nodes that decide on changes of the schema and the ring. It is empty for a single node.
+	Voters []*ring.Node
 	// Owed lists the rows that nodes keep because their owners may lack them.
 	Owed []admin.Debt
 	// FirstPassword says that the role cassandra can still log in with the password cassandra. RolesUnread says that this could not be
@@ -127,6 +127,7 @@ var checks = []struct {
 	{owedCheck, "All rows have reached their owners.", false, owedRows},
 	{refillCheck, "No node lacks rows that it has lost.", true, refills},
 	{"racks", "The racks fit the replication.", false, racks},
+	{votersCheck, "The schema and the ring can change while most voters are up.", false, voters},
 	{"clocks", "The clocks agree.", true, clocks},
 	{"repairs", "No repair is late.", true, repairs},
 	{"writes", "No decided write is stuck.", true, stuckWrites},
@@ -137,7 +138,7 @@ var checks = []struct {
 }
 
 // occasional lists the checks that appear only if they have a finding.
-var occasional = []string{backupCheck, owedCheck, refillCheck}
+var occasional = []string{backupCheck, owedCheck, refillCheck, votersCheck}
 
 // If a check has too many findings, it lists the first maxFindings and only counts the rest. A finding names at most maxNames nodes or
 // keyspaces.

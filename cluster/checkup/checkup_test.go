@@ -107,7 +107,6 @@ func TestFacts(t *testing.T) {
 		{"repairs", "resumeautorepair", func(_ *Cluster, n *Node) { n.Facts.Schedule = "paused" }},
 		{"repairs", "Ranges of a and b were", func(_ *Cluster, n *Node) { n.Facts.Unrepaired = []string{"b", "a"} }},
 		{"repairs", "auto_repair: true", func(_ *Cluster, n *Node) { n.Facts.Schedule, n.Facts.Unrepaired = "off", []string{"a"} }},
-		{"", "{unknown Scheduled repairs wait", func(c *Cluster, _ *Node) { c.Moving = true }},
 		{"writes", "Node n2 cannot complete a hint in shop.orders, key 7: no room.", func(_ *Cluster, n *Node) {
 			n.Facts.Stuck = []stuck.Write{{Kind: stuck.Hint, Table: "shop.orders", Key: "7", Cause: "no room"}}
 		}},

@@ -59,11 +59,6 @@ func clocks(c *Cluster) (found []admin.Finding) {
 func repairs(c *Cluster) []admin.Finding {
 	found := c.onNodes(func(f *Facts) bool { return f.Schedule == "paused" },
 		"Scheduled repairs are paused on %s.", "Resume the schedule on each of these nodes.", "nodetool resumeautorepair")
-	if c.Moving {
-		found = append(found, admin.Finding{
-			Verdict: admin.Unknown, Problem: "Scheduled repairs wait while data move, and late ones are not known.", Fix: "Let the move end.", Command: "nodetool status",
-		})
-	}
 	var late []string
 	for _, n := range c.answered() {
 		late = append(late, n.Facts.Unrepaired...)

@@ -113,7 +113,7 @@ func (x *round) markLevel() (at time.Time, level string) {
 func leavers(s *metadata.State) (out []schema.UUID) {
 	for _, m := range s.Moves {
 		if m.Kind == metadata.Leaving && m.Phase >= metadata.Switched {
-			out = append(out, m.Node)
+			out = sliceutil.Append(out, m.Tokens, func(c metadata.TokenChange) schema.UUID { return c.Node })
 		}
 	}
 	return out

@@ -104,6 +104,7 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 		*timeout = cfg.Tuning.Duration(s)
 	}
 	s := &cfg.Streaming
+	o.JointMoves = s.JointMoves
 	o.PurgeByTime, o.Streams = s.TombstoneGC == "timeout", stream.Settings{NoEntire: !s.Entire, Connections: s.Connections, KeepAlive: s.KeepAlive}
 	for i, rate := range tuning.StreamRates {
 		o.Streams.Throughput[i] = cfg.Tuning.Of(rate)

@@ -276,7 +276,7 @@ func (r *Register) apply(s *State) error {
 			if !s.AtRest() {
 				return ErrMoving
 			}
-			if err := s.place(n, r); err != nil {
+			if err := s.place(s.Topology, n, r); err != nil {
 				return err
 			}
 		} else if n.Tokens = nil; s.Topology.Size() == 0 {
@@ -300,20 +300,20 @@ func (r *Register) apply(s *State) error {
 
 // This method checks the tokens that a new node asks for, or allocates tokens if the node asks for none. It runs while the command is
 // applied, so two nodes cannot take the same token.
-func (s *State) place(n *ring.Node, r *Register) error {
+func (s *State) place(met *ring.Topology, n *ring.Node, r *Register) error {
 	if len(n.Tokens) == 0 {
 		if r.NumTokens < 1 || r.NumTokens > maxTokens {
 			return refuse("num_tokens must be between 1 and %d", maxTokens)
 		}
 		seed := binary.BigEndian.Uint64(n.ID[:])
-		n.Tokens = ring.Allocate(s.Topology, s.partitioner, n.DC, n.Rack, r.NumTokens, r.Copies, rand.New(rand.NewPCG(seed, 0)))
+		n.Tokens = ring.Allocate(met, s.partitioner, n.DC, n.Rack, r.NumTokens, r.Copies, rand.New(rand.NewPCG(seed, 0)))
 		return nil
 	}
 	for i, t := range n.Tokens {
 		if slices.Contains(n.Tokens[:i], t) {
 			return refuse("token %s is given twice", s.partitioner.Format(t))
 		}
-		for _, x := range s.Topology.Nodes() {
+		for _, x := range met.Nodes() {
 			if slices.Contains(x.Tokens, t) {
 				return refuse("Bootstrapping to existing token %s is not allowed (decommission/removenode the old node first).", s.partitioner.Format(t))
 			}

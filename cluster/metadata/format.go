@@ -24,9 +24,9 @@ type Step struct {
 }
 
 // StepTo asks all nodes whether they support the format v, and returns the Step that a command in that format must carry. It returns nil
-// if the cluster already uses that format. The error names a node that is too old or does not answer.
-func (s *Service) StepTo(ctx context.Context, v format.Version) (*Step, error) {
-	state, step := s.State(), &Step{Format: v, Ready: []schema.UUID{s.HostID()}}
+// if the cluster already uses that format. The error names a node that is too old or does not answer. The nodes "dead" are not asked.
+func (s *Service) StepTo(ctx context.Context, v format.Version, dead ...schema.UUID) (*Step, error) {
+	state, step := s.State(), &Step{Format: v, Ready: append([]schema.UUID{s.HostID()}, dead...)}
 	if v <= max(state.Format, format.V1) {
 		return nil, nil
 	}
@@ -41,6 +41,23 @@ func (s *Service) StepTo(ctx context.Context, v format.Version) (*Step, error) {
 		return nil, fmt.Errorf("node %v does not answer, and may run an earlier version of Helenus: start it or remove it first", silent[0].Internode.Addr())
 	}
 	return step, nil
+}
+
+// Raise brings the cluster to a format by a command of its own, which has the given id. The caller learns from the State whether the
+// command was accepted.
+func (s *Service) Raise(ctx context.Context, id schema.UUID, v format.Version, dead ...schema.UUID) error {
+	step, err := s.StepTo(ctx, v, dead...)
+	if step != nil {
+		_, err = s.Propose(ctx, &Command{ID: id, Schema: s.State().Carrying(step, "system_traces")})
+	}
+	return err
+}
+
+// Carrying returns a change that leaves a keyspace as it is, because a Step can travel only as part of another change.
+func (s *State) Carrying(step *Step, keyspace string) *SchemaChange {
+	k := s.Schema.Keyspaces.At(keyspace)
+	same := schema.AppendChange(nil, &schema.PutKeyspace{Name: k.Name, DurableWrites: k.DurableWrites, Replication: k.Replication})
+	return &SchemaChange{Base: s.Schema.Epoch, Change: same, Step: step}
 }
 
 // missing returns the nodes that have not confirmed that they support the step's format. Lost nodes are left out, because they never come

@@ -47,6 +47,7 @@ type Move struct {
 	ID   uint64 `json:"id"`
 	Kind Kind   `json:"kind"`
 	// Node is the node that moves, and Tokens lists the changes to the ring. Both are zero if the move changes a keyspace's replication.
+	// If several nodes join or leave together, Node is the first of them.
 	Node   schema.UUID   `json:"node,omitzero"`
 	Tokens []TokenChange `json:"tokens,omitempty"`
 	// Keyspace is set if the move changes that keyspace's replication. The old replication is in State.Placed, and the new one is
@@ -59,6 +60,8 @@ type Move struct {
 	Epoch uint64 `json:"epoch"`
 	// Ready lists the nodes that have finished copying.
 	Ready []schema.UUID `json:"ready,omitempty"`
+	// Strays lists the nodes that got writes before the last node was added to the move. Some of those rows may not be theirs in the end.
+	Strays []schema.UUID `json:"strays,omitempty"`
 }
 
 // TokenChange gives the tokens of a node before and after a Move. A node without tokens afterwards leaves the cluster.
@@ -126,9 +129,7 @@ func (m *Motion) Move(id uint64) *Move { return m.find(func(x *Move) bool { retu
 
 // MoveOf returns the move that changes a node's tokens, or nil.
 func (m *Motion) MoveOf(node schema.UUID) *Move {
-	return m.find(func(x *Move) bool {
-		return slices.ContainsFunc(x.Tokens, func(c TokenChange) bool { return c.Node == node })
-	})
+	return m.find(func(x *Move) bool { return x.Involves(node) })
 }
 
 func (m *Motion) leaves(node schema.UUID) bool {

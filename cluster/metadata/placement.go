@@ -172,13 +172,16 @@ func (s *State) independent() bool {
 	if len(s.Moves) < 2 {
 		return true
 	}
+	if s.IsWide() && s.tokenTakenTwice() {
+		return false
+	}
 	taken := map[string]token.Ranges{}
 	for _, m := range s.Moves {
 		if m.Keyspace != "" && s.nodesMove() {
 			return false
 		}
 		first, last := s.shifts(m, func(*Move) bool { return false }), s.shifts(m, func(*Move) bool { return true })
-		for name := range first {
+		for name := range s.binding(first) {
 			ranges := sliceutil.Append(nil, slices.Concat(first[name], last[name]), func(x ring.Shift) token.Range { return x.Range })
 			if len(token.Union(s.partitioner, ranges...).Within(taken[name])) > 0 {
 				return false

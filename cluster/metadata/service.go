@@ -234,6 +234,12 @@ func (s *Service) Outvoted(up func(*ring.Node) bool) (wait string) {
 	return wait
 }
 
+// Voters returns the nodes of which a majority must be up for any change of the schema or the ring.
+func (s *Service) Voters() (voters []*ring.Node) {
+	s.on(func(m *Machine) { voters = m.Voters() })
+	return voters
+}
+
 // farewellTime is how long a stopping node waits for other nodes to record the last time at which it ran.
 const farewellTime = 200 * time.Millisecond
 

@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Action is what a MoveStep does.
@@ -46,6 +47,8 @@ type MoveStep struct {
 	Move     uint64      `json:"move,omitempty"`
 	Phase    Phase       `json:"phase,omitempty"`
 	Epoch    uint64      `json:"epoch,omitempty"`
+	// Together lets the node of an Enter or a Leave share a move with other nodes.
+	Together bool `json:"together,omitempty"`
 }
 
 func (step *MoveStep) String() string {
@@ -114,12 +117,12 @@ func (step *MoveStep) apply(s *State) error {
 	}
 	switch step.Action {
 	case Enter:
-		return s.enter(n, step.Register)
+		return s.enter(n, step.Register, step.Together)
 	case Leave:
 		if err := s.canSpare(n); err != nil {
 			return err
 		}
-		return s.begin(&Move{Kind: Leaving, Node: n.ID, Tokens: []TokenChange{{n.ID, n.Tokens, nil}}})
+		return s.beginOrShare(Leaving, n, step.Together, func(*ring.Topology) ([]token.Token, error) { return nil, nil })
 	case Relocate:
 		return s.relocate(n, step.Token)
 	case Remove:
@@ -133,7 +136,7 @@ func (step *MoveStep) apply(s *State) error {
 	return refuse("unknown step %q", step.Action)
 }
 
-func (s *State) enter(n *ring.Node, r *Register) error {
+func (s *State) enter(n *ring.Node, r *Register, together bool) error {
 	if len(n.Tokens) > 0 || r == nil {
 		return refuse("node %v does not wait to enter the ring", n.ID)
 	}
@@ -141,14 +144,14 @@ func (s *State) enter(n *ring.Node, r *Register) error {
 		tokens := s.Node(l.Node).Tokens
 		return s.begin(&Move{Kind: Joining, Node: n.ID, Tokens: []TokenChange{{n.ID, nil, tokens}, {l.Node, tokens, nil}}})
 	}
-	x, err := r.Node.node(s.partitioner)
-	if err == nil {
-		err = s.place(x, r)
-	}
-	if err != nil {
-		return err
-	}
-	return s.begin(&Move{Kind: Joining, Node: n.ID, Tokens: []TokenChange{{n.ID, nil, x.Tokens}}})
+	return s.beginOrShare(Joining, n, together, func(met *ring.Topology) ([]token.Token, error) {
+		x, err := r.Node.node(s.partitioner)
+		if err != nil {
+			return nil, err
+		}
+		err = s.place(met, x, r)
+		return x.Tokens, err
+	})
 }
 
 // relocate begins nodetool move. Source: StorageService.move.
@@ -191,14 +194,14 @@ func (s *State) remove(n *ring.Node, force bool) error {
 	return nil
 }
 
-// This method records a node as dead. It also cancels the moves of live nodes and of keyspaces, except those whose reads have already
+// This method records a node as dead. It also cancels the other moves that concern that node, except those whose reads have already
 // switched to the new replicas. The canceled moves might otherwise wait for the dead node forever, and restoring the dead node's replicas
 // takes priority. Canceled joins and keyspace moves restart by themselves later.
 func (s *State) declare(l Lost) {
-	l.Final = s.find(switched) != nil
+	l.Final = s.find(func(m *Move) bool { return switched(m) && s.concerns(m, l) }) != nil
 	s.Lost = append(s.Lost, l)
 	for _, m := range slices.Clone(s.Moves) {
-		if !switched(m) && !s.restores(m) {
+		if !switched(m) && !s.restores(m) && s.concerns(m, l) {
 			s.end(m)
 		}
 	}
@@ -247,18 +250,21 @@ func (s *State) takeBack(n *ring.Node) error {
 
 // begin starts a move. If the move must wait, begin returns the reason and changes nothing.
 func (s *State) begin(m *Move) error {
-	if len(s.Lost) > 0 && !s.restores(m) || slices.ContainsFunc(m.Tokens, func(c TokenChange) bool { return s.MoveOf(c.Node) != nil }) {
+	if slices.ContainsFunc(m.Tokens, func(c TokenChange) bool { return s.MoveOf(c.Node) != nil }) {
 		return ErrMoving
 	}
 	next := *s
 	next.LastMove++
 	m.ID, m.Phase, m.Epoch = next.LastMove, Announced, s.Epoch
 	next.Moves = append(slices.Clip(s.Moves), m)
+	if !s.restores(m) && slices.ContainsFunc(s.Lost, func(l Lost) bool { return s.concerns(m, l) }) {
+		return ErrMoving
+	}
 	if !next.independent() {
 		return ErrMoving
 	}
 	next.arrange(s.Topology.Nodes())
-	for _, n := range next.Shifts(m).Nodes((*ring.Shift).Gainers) {
+	for _, n := range s.binding(next.Shifts(m)).Nodes((*ring.Shift).Gainers) {
 		if s.UncleanSince(n.ID) != 0 && !s.IsLost(n.ID) {
 			return &refusal{fmt.Sprintf("node %v must first remove the rows that it lost in an earlier move", n.Internode), true}
 		}
@@ -282,8 +288,8 @@ func (step *MoveStep) advance(s *State) error {
 		if late := s.Awaited(m); len(late) > 0 {
 			return refuse("node %v has not copied its data yet", late[0].Internode)
 		}
-		for i := range s.Lost {
-			s.Lost[i].Final = true
+		for i, l := range s.Lost {
+			s.Lost[i].Final = l.Final || s.concerns(m, l)
 		}
 	default:
 		s.Fence = max(s.Fence, m.Epoch)
@@ -302,7 +308,8 @@ func (s *State) end(m *Move) {
 	if switched(m) {
 		surplus = (*ring.Shift).Losers
 	}
-	for _, n := range shifts.Nodes(surplus) {
+	strays := sliceutil.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return slices.Contains(m.Strays, n.ID) })
+	for _, n := range append(shifts.Nodes(surplus), strays...) {
 		s.Unclean = append(slices.DeleteFunc(s.Unclean, func(u Unclean) bool { return u.Node == n.ID }), Unclean{n.ID, s.Epoch})
 	}
 	s.Moves = slices.DeleteFunc(s.Moves, func(x *Move) bool { return x.ID == m.ID })
@@ -332,7 +339,7 @@ func (s *State) forget(id schema.UUID) {
 func (s *State) beginWaiting() {
 	for _, l := range s.Lost {
 		if l.Successor == (schema.UUID{}) {
-			_ = s.begin(&Move{Kind: Removing, Node: l.Node, Tokens: []TokenChange{{l.Node, s.Node(l.Node).Tokens, nil}}})
+			_ = s.begin(s.removalOf(l.Node))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Placed)) {

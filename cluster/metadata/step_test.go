@@ -54,6 +54,33 @@ func TestSteps(t *testing.T) {
 			cancel 3: data have moved without
 			finish 2: [3] [3 4] 1
 			finish 3: [4] [4 5] 1`,
+		"two leave together": `leave 2: [2] [2 3] 1
+			share 3: Other bootstrapping
+			widen 0: [2] [2 3] 1
+			leave 3: Other bootstrapping
+			share 3: [2] [2 4] 1
+			advance 2: [2] [2 4] 1
+			share 4: Other bootstrapping
+			finish 2: [4] [4] 0`,
+		"a node that got stray writes cleans up": `widen 0: [2]
+			leave 2: [2] [2 3] 1
+			share 3: [2] [2 4] 1
+			cancel 3: [2] [2] 0
+			leave 2: must first remove the rows`,
+		"too few would stay": `widen 0: [2]
+			create 5: [2]
+			leave 2: [2] [2 3] 1
+			share 3: Other bootstrapping`,
+		"a dead node elsewhere": `widen 0: [2]
+			leave 2: [2] [2 3] 1
+			remove 5: [2] [2 3] 2
+			finish 1: [3] [3] 1
+			leave 4: Other bootstrapping
+			cancel 5: [3] [3] 0`,
+		"a dead receiver": `widen 0: [2]
+			leave 2: [2] [2 3] 1
+			remove 3: [2] [2] 1
+			leave 5: [2] [2] 2`,
 		"a removed node stays out": `remove 2: [2] [2 3] 1
 			finish 1: [3] [3] 0
 			return 2: ` + ErrRemoved.Error(),
@@ -94,6 +121,11 @@ func (x *steps) do(verb string, n byte) (got string) {
 	switch id := uint64(n); verb {
 	case "copies", "create": // also the name of the keyspace
 		return x.change(&schema.PutKeyspace{Name: verb, Replication: map[string]string{"class": "SimpleStrategy", "replication_factor": fmt.Sprint(n)}})
+	case "widen":
+		x.s = x.s.Widened()
+		return x.do("copies", 1)
+	case "share":
+		step(MoveStep{Action: Leave, Node: schema.UUID{n, 15: n}, Together: true})
 	case "advance":
 		step(MoveStep{Action: Advance, Move: id, Phase: x.s.Move(id).Phase})
 	case "switch", "finish":

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Waits returns one message for each node that is down and delays a change of the ring. The message names the command that ends the wait.
@@ -12,7 +13,7 @@ func (s *State) Waits(up func(*ring.Node) bool) (waits []string) {
 	var needed []*ring.Node
 	for _, m := range s.Moves {
 		if m.Phase == Moving || m.Phase == Finishing {
-			needed = append(needed, s.Shifts(m).Nodes(func(x *ring.Shift) []*ring.Node { return slices.Concat(x.Old, x.New) })...)
+			needed = append(needed, s.Shifts(m).Major().Nodes(func(x *ring.Shift) []*ring.Node { return slices.Concat(x.Old, x.New) })...)
 		}
 	}
 	for _, n := range s.Topology.Nodes() {
@@ -56,4 +57,9 @@ func (m *Machine) Outvoted(up func(*ring.Node) bool) string {
 		}
 	}
 	return ""
+}
+
+// Voters returns the nodes of which a majority must be up for any change of the schema or the ring.
+func (m *Machine) Voters() []*ring.Node {
+	return sliceutil.Filter(m.View().Topology.Nodes(), func(n *ring.Node) bool { return slices.Contains(m.members.GetVoters(), raftID(n.ID)) })
 }

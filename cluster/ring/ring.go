@@ -115,3 +115,6 @@ func (t *Topology) first(tok token.Token) int {
 	}
 	return i
 }
+
+// SharesRack reports whether two nodes are in the same rack of the same data center.
+func (n *Node) SharesRack(other *Node) bool { return n.DC == other.DC && n.Rack == other.Rack }

@@ -173,6 +173,11 @@ func shifts(by token.Partitioner, before, after *Placement) (out []Shift) {
 	return out
 }
 
+// Differ reports whether two placements have different replicas anywhere in some ranges. It returns false if "after" is nil.
+func Differ(by token.Partitioner, before, after *Placement, in token.Ranges) bool {
+	return after != nil && slices.ContainsFunc(Shifts(by, before, after), func(x Shift) bool { return len(in.Within(token.Ranges{x.Range})) > 0 })
+}
+
 // Gainers returns the nodes that become replicas.
 func (s *Shift) Gainers() []*Node { return without(s.New, s.Old) }
 
@@ -184,6 +189,17 @@ func (s *Shift) Losers() []*Node { return without(s.Old, s.New) }
 func (s *Shift) Swap() bool {
 	gainers, losers := s.Gainers(), s.Losers()
 	return len(gainers) == 1 && len(losers) == 1 && gainers[0].DC == losers[0].DC
+}
+
+// Predecessor returns the replica whose place a gainer takes, if some nodes replace equally many others within one data center. Otherwise
+// it returns nil. Each gainer has another predecessor, so every quorum stays intact if each copies only from that node.
+func (s *Shift) Predecessor(gainer schema.UUID) *Node {
+	gainers, losers := s.Gainers(), s.Losers()
+	i := slices.IndexFunc(gainers, func(n *Node) bool { return n.ID == gainer })
+	if i < 0 || len(gainers) != len(losers) || len(InDC(slices.Concat(gainers, losers), gainers[i].DC)) < 2*len(gainers) {
+		return nil
+	}
+	return losers[i]
 }
 
 // Takers returns the nodes that must copy data for the range. Usually these are the new replicas. If a data center loses more replicas

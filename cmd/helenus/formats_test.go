@@ -169,6 +169,7 @@ func recordFormat(t *testing.T, binary string) {
 		t.Fatal(err)
 	}
 	t.Setenv("HELENUS_STORAGE_COMPATIBILITY_MODE", "NONE")
+	t.Setenv("HELENUS_JOINT_MOVES", "always")
 	seed := spareport.Number(t)
 	begin := func(admin, data, internode string) *exec.Cmd {
 		cmd := exec.Command(binary, "start", "--port", "0", "--admin-port", admin, "--data-dir", data, "--internode-port", internode, "--seeds", "127.0.0.1:"+seed)
@@ -201,8 +202,10 @@ func recordFormat(t *testing.T, binary string) {
 			admin := spareport.Number(t)
 			guest := start(t, begin(admin, data+"2", spareport.Number(t)))
 			r.query("BEGIN TRANSACTION UPDATE f.accounts SET n = 1 WHERE k IN (1, 2, 3, 4, 5, 6); COMMIT TRANSACTION") // leaves votes: since format 8
-			if out, err := exec.Command(binary, "nodetool", "-p", admin, "decommission").CombinedOutput(); err != nil {
-				t.Fatalf("decommission: %v, %s", err, out)
+			for _, verb := range []string{"repair system_distributed", "repair system_distributed", "decommission"} {  // leaves addenda: since format 12
+				if out, err := exec.Command(binary, strings.Fields("nodetool -p "+admin+" "+verb)...).CombinedOutput(); err != nil {
+					t.Fatalf("%s: %v, %s", verb, err, out)
+				}
 			}
 			guest.stop(t)
 		case s == "MIGRATE": // a keyspace moves in from another cluster: since format 6

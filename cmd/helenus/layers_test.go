@@ -135,7 +135,7 @@ var allowedImports = map[string]string{
 		"cluster/internal/tableevents cluster/messaging cluster/metadata cluster/ring cluster/stream cql/schema cql/token storage " +
 		"storage/compaction storage/row storage/snapshot storage/vfs",
 	"cluster/internal/part/membership": "cluster/admin cluster/hint cluster/internal/ballots cluster/internal/clock " +
-		"cluster/internal/coordinator cluster/internal/handover cluster/internal/internode cluster/internal/lifetime " +
+		"cluster/internal/coordinator cluster/internal/gossip cluster/internal/handover cluster/internal/internode cluster/internal/lifetime " +
 		"cluster/internal/localdata cluster/internal/loop cluster/internal/mover cluster/internal/needs cluster/internal/part/clients " +
 		"cluster/internal/part/gossiper cluster/internal/part/handoff cluster/internal/part/repair cluster/internal/part/viewbuild " +
 		"cluster/internal/peerevents cluster/internal/refill cluster/internal/replica cluster/internal/ringview cluster/messaging " +
@@ -148,7 +148,7 @@ var allowedImports = map[string]string{
 		"cluster/internal/clock cluster/internal/coordinator cluster/internal/internode cluster/internal/lifetime " +
 		"cluster/internal/localdata cluster/internal/loop cluster/internal/needs cluster/internal/part/proxy cluster/internal/replica " +
 		"cluster/internal/ringview cluster/internal/tableevents cluster/messaging cluster/metadata cluster/ring cql cql/schema cql/token " +
-		"storage storage/arrivals storage/request storage/row storage/table storage/vfs",
+		"storage storage/arrivals storage/compaction storage/request storage/row storage/table storage/vfs",
 	"cluster/internal/part/report": "cluster/admin cluster/checkup cluster/hint cluster/history cluster/internal/atrest " +
 		"cluster/internal/clock cluster/internal/coordinator cluster/internal/gossip cluster/internal/handover cluster/internal/internode " +
 		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/mover cluster/internal/needs cluster/internal/part/clients " +
@@ -210,7 +210,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/tracing":   "cluster/internal/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/internal/tableevents": "cluster/internal/autorepair cluster/internal/clock cluster/internal/coordinator cluster/ring " +
 		"cql/schema cql/token storage storage/answer storage/request storage/row storage/vfs",
-	"cluster/internal/autorepair": "cluster/ring cql/schema cql/token",
+	"cluster/internal/autorepair": "cluster/ring cql/schema cql/token storage/compaction storage/merge storage/row",
 	"cluster/internal/handover": "cluster/admin cluster/internal/autorepair cluster/internal/coordinator cluster/metadata cluster/ring cql/schema " +
 		"cql/token storage",
 	"cluster/internal/mover": "cluster/internal/coordinator cluster/internal/refill cluster/messaging cluster/metadata cluster/ring cluster/stream " +

@@ -5,19 +5,23 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"os/signal"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 const (
@@ -49,7 +53,7 @@ func shrinkCommand() *cobra.Command {
 	n.address = func(i int) string { return net.JoinHostPort(n.name(i), strconv.Itoa(port)) }
 	cmd := &cobra.Command{
 		Use: "shrink PATTERN", Short: "Decommission the pods of a StatefulSet beyond a number", Args: cobra.ExactArgs(1),
-		Long: "Decommission the pods of a StatefulSet beyond a number, the last one first. It waits for those that are down.\n" +
+		Long: "Decommission the pods of a StatefulSet beyond a number, together if all of them are up. It waits for those that are down.\n" +
 			"It takes none out of the ring unless the pods that stay are enough for the replicas and for the data.\n\n" +
 			"PATTERN is the host name and stable_name of the pods, with %d for their number.",
 	}
@@ -120,7 +124,8 @@ func (n *numbered) shrink(ctx context.Context, out io.Writer) error {
 	}
 }
 
-// takeOutLast takes the member with the highest number out of the ring.
+// takeOutLast takes the member with the highest number out of the ring. If all members that must go are up and normal, they are
+// decommissioned at once, so that their rows move only once.
 func (n *numbered) takeOutLast(ctx context.Context, out io.Writer, v *ringView) error {
 	name, m := n.name(v.last), v.pods[v.last]
 	switch {
@@ -137,9 +142,24 @@ func (n *numbered) takeOutLast(ctx context.Context, out io.Writer, v *ringView) 
 			return err
 		}
 	}
+	going := sliceutil.Filter(slices.Sorted(maps.Keys(v.pods)), func(i int) bool { return i >= n.keep })
+	if !sliceutil.All(going, func(i int) bool { return v.pods[i].Up && v.pods[i].State == "NORMAL" }) {
+		going = []int{v.last}
+	}
+	var leaving errgroup.Group
+	for _, i := range slices.Backward(going) {
+		fmt.Fprintf(out, "Decommissioning %s\n", n.name(i))
+		leaving.Go(func() error { return n.decommission(ctx, i, v.pods[i]) })
+	}
+	return leaving.Wait()
+}
+
+// decommission takes the member of pod i out of the ring.
+func (n *numbered) decommission(ctx context.Context, i int, m admin.Member) error {
+	name := n.name(i)
 	// Ask the node for its identity first, because DNS may still return the pod's former address, which another pod can have by now. The
 	// check and the following call use the same connection.
-	c, err := n.client(v.last)
+	c, err := n.client(i)
 	var info admin.Info
 	if err == nil {
 		err = c.Call(ctx, admin.InfoVerb.Name, admin.Nothing{}, &info)
@@ -150,7 +170,6 @@ func (n *numbered) takeOutLast(ctx context.Context, out io.Writer, v *ringView) 
 	if info.ID != m.HostID {
 		return fmt.Errorf("%s leads to the node %s, not to %s", name, info.ID, m.HostID)
 	}
-	fmt.Fprintf(out, "Decommissioning %s\n", name)
 	err = c.Call(ctx, admin.DecommissionVerb.Name, admin.DecommissionArguments{}, nil)
 	if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindRefused {
 		return refusef("%s stays. It says: %w", name, err)

@@ -39,6 +39,7 @@ var (
 	skip    = flag.Bool("no-cassandra", false, "do not measure Cassandra")
 	rows    = flag.Int("rows", 100_000, "number of rows to write and read")
 	ring    = flag.Bool("ring", false, "measure clusters of three nodes")
+	double  = flag.String("double", "", "with -grow: double a ring of six nodes that hold so many MiB of rows, beside this earlier program")
 	grow    = flag.Int("grow", 0, "measure adding a fourth node to three that each hold so many MiB")
 	far     = flag.Int("far", 0, "measure rings of so many nodes with a delay between them")
 	bank    = flag.Int("transfers", 0, "measure transactions on so many nodes, beside Cassandra 6.0")
@@ -127,6 +128,9 @@ func run(bin string) error {
 	// Go compiles pprof at its first use. During a measurement, the load would be over before the profile begins.
 	if err := try(exec.Command("go", "tool", "-n", "pprof")); err != nil {
 		return err
+	}
+	if *grow > 0 && *double != "" {
+		return runDouble(bin, *double)
 	}
 	if *grow > 0 {
 		return runGrow(bin)

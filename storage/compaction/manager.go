@@ -237,7 +237,7 @@ func (m *Manager) grace(t *schema.Table) merge.Purger {
 // Cutoff says which tombstones of a table can be purged after the given time has passed, unless a repair ends meanwhile.
 func (m *Manager) Cutoff(t *schema.Table, after time.Duration) Cutoff {
 	p := m.opts.PurgeLimit.Purger(t, m.now().Add(after).Unix())
-	return Cutoff{p.Now, p.GCBefore}
+	return Cutoff{p.Now, p.Latest()}
 }
 
 // lapse returns the rule by which a table's expired data may be purged by age alone, without waiting for a repair.
@@ -246,23 +246,6 @@ func (m *Manager) lapse(t *schema.Table) merge.Lapse {
 		return merge.Lapse{}
 	}
 	return merge.LapseOf(t, m.purgeTime(t), m.opts.LongestTTL(t.ID))
-}
-
-// PurgeLimit returns a cutoff time in Unix seconds. A table's tombstones from that time or later must be kept, regardless of their age.
-// Other nodes may still have data that these tombstones hide. The result "shared" is true if other nodes have the table too. A nil
-// PurgeLimit means that there are no other nodes.
-type PurgeLimit func(t *schema.Table) (from int64, shared bool)
-
-// Purger returns the rules that say which tombstones of the table t can be purged at the given time, which is in Unix seconds.
-func (limit PurgeLimit) Purger(t *schema.Table, now int64) merge.Purger {
-	p := merge.Purger{Now: now, GCBefore: now - int64(t.Options.GCGraceSeconds), Strict: t.IsStrict()}
-	if limit != nil {
-		from, shared := limit(t)
-		if p.GCBefore = min(p.GCBefore, from); shared {
-			p.HoldBelow = merge.Timeless(t)
-		}
-	}
-	return p
 }
 
 // loop starts background tasks while slots are free.
@@ -396,6 +379,9 @@ func (m *Manager) inventoryLocked(st *member) *Inventory {
 	v := &Inventory{
 		Now: grace.Now, GCBefore: grace.GCBefore, HoldBelow: grace.HoldBelow, Running: m.running[st.Schema().ID], MemtableMin: moment.MemtableMin(),
 		FlushBytes: st.FlushBytes(), Rand: m.rand, Lapse: m.lapse(st.Schema()),
+	}
+	if grace.Ranges != nil {
+		v.MostlyBefore = min(grace.Ceiling, grace.Ranges.Median)
 	}
 	if m.opts.Bootstrapping != nil {
 		v.Bootstrapping = m.opts.Bootstrapping()

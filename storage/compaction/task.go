@@ -142,7 +142,7 @@ func (t *Task) purging(p merge.Purger) merge.Purger {
 	if t.IgnoreGrace != nil {
 		t.Cutoff = Cutoff{row.NoLocal, row.NoLocal}
 	} else if !t.NoPurge {
-		t.Cutoff = Cutoff{max(t.Cutoff.Now, p.Now), max(t.Cutoff.GCBefore, p.GCBefore)}
+		t.Cutoff = Cutoff{max(t.Cutoff.Now, p.Now), max(t.Cutoff.GCBefore, p.Latest())}
 	}
 	return p
 }
@@ -151,6 +151,8 @@ func (t *Task) purging(p merge.Purger) merge.Purger {
 type Inventory struct {
 	// Now and GCBefore are Unix seconds. Tombstones from before GCBefore can be purged.
 	Now, GCBefore int64
+	// MostlyBefore, unless 0, is a later time than GCBefore that holds in at least half of the token ranges. It serves only for estimates.
+	MostlyBefore int64
 	// HoldBelow is a write timestamp that delays purging. A tombstone with a lower write timestamp is purged only when both its deletion
 	// time and its write timestamp are before GCBefore. See merge.Purger.
 	HoldBelow int64

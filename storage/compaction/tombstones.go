@@ -1,9 +1,11 @@
 package compaction
 
 import (
+	"cmp"
 	"sync"
 
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/merge"
 )
 
 // worthDropping reports whether compacting the SSTable t alone would purge enough tombstones. That requires three things: t is older than
@@ -19,11 +21,12 @@ func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex
 	if v.Now*1000 < t.CreationMs+o.tombstoneInterval*1000 {
 		return false
 	}
-	if p := v.purger(); p.Holds(t.MinTimestamp, t.MinTimestamp) {
+	likely := merge.Purger{GCBefore: cmp.Or(v.MostlyBefore, v.GCBefore), HoldBelow: v.HoldBelow}
+	if likely.Holds(t.MinTimestamp, t.MinTimestamp) {
 		// Nothing could be purged: even the SSTable's oldest tombstone must still be kept.
 		return false
 	}
-	ratio := t.droppableRatio(v.GCBefore)
+	ratio := t.droppableRatio(likely.GCBefore)
 	if ratio <= o.tombstoneThreshold {
 		return false
 	}

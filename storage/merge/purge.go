@@ -16,6 +16,9 @@ type Purger struct {
 	// GCBefore is the current time minus gc_grace_seconds, in Unix seconds. Data can be purged only if they were deleted or expired before
 	// that time.
 	GCBefore int64
+	// Ranges, unless nil, lets some token ranges use a later time in place of GCBefore, but none later than Ceiling.
+	Ranges  *RangeLimits
+	Ceiling int64
 	// HoldBelow is a write timestamp. It delays the purge of tombstones with lower timestamps. Such a tombstone is purged only once its
 	// write timestamp, like its deletion time, lies before GCBefore. The deleted data then have old timestamps too, even if a client with
 	// a fast clock wrote them. So a replica that has missed the tombstone can recognise these data as old.
@@ -53,6 +56,17 @@ func Timeless(t *schema.Table) int64 {
 		return 0
 	}
 	return row.Timeless
+}
+
+// KeepTombstones makes p purge no tombstone.
+func (p *Purger) KeepTombstones() { p.GCBefore, p.Ranges = 0, nil }
+
+// Latest returns the latest time that any token range uses as GCBefore.
+func (p *Purger) Latest() int64 {
+	if p.Ranges == nil {
+		return p.GCBefore
+	}
+	return min(p.Ceiling, p.Ranges.Latest)
 }
 
 // Holds reports whether HoldBelow may delay the purge of a tombstone whose timestamp lies in the given range.
@@ -162,6 +176,9 @@ func (r *purgedRows) begin(p *row.Partition) {
 	r.part, r.asked, r.ahead = p, false, nil
 	r.open, r.kept = row.Live, row.Live
 	r.ignoreGrace = r.p.IgnoreGrace != nil && r.p.IgnoreGrace(p.Key)
+	if r.p.Ranges != nil {
+		r.p.GCBefore = min(r.p.Ceiling, r.p.Ranges.At(p.Token))
+	}
 }
 
 // This method reports whether a tombstone or an expired value may be purged. The parameter "local" is the time of the deletion or expiry

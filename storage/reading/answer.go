@@ -97,7 +97,7 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 	if r.ForRepair && st.Dir == "" {
 		// Purge nothing in a repair if this node keeps its data only in memory. Such a node cannot delete the data of a range that it
 		// loses. If it regains the range, it needs every tombstone to get rid of its stale rows.
-		purger.GCBefore = 0
+		purger.KeepTombstones()
 	}
 	a.source = asked{src, ctx}
 	b, err := answer.Append(a.short[:0], v.Layout, r, rd.boundedSource(&a.source, r), purger, st.LongestTTL())

@@ -11,6 +11,7 @@ type Streaming struct {
 	KeepAlive   time.Duration
 	JoinRing    bool
 	TombstoneGC string // repair or timeout
+	JointMoves  string // auto, always or never
 }
 
 const maxStreamConnections = 64

@@ -9,6 +9,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // Ledger records, for each token range of a table, when all replicas were last repaired. Every replica has the tombstones from before that
@@ -18,6 +21,8 @@ type Ledger struct {
 	Partitioner token.Partitioner
 	// ByTime reports whether a table's tombstones are purged after gc_grace_seconds even without a repair.
 	ByTime func(*schema.Table) bool
+	// Pins holds the tombstones that need a further repair.
+	Pins Pins
 
 	mu sync.Mutex // guards repairs and newest
 	// This time is an upper bound on the times of all recorded repairs.
@@ -35,11 +40,11 @@ type Repaired struct {
 	At     time.Time    `json:"at"`
 }
 
-// This struct caches a result of PurgeLimit. It is valid until the next repair or the next change of the metadata.
+// This struct caches a result of PurgeLimit. It is valid until the next repair, or the next change of the metadata or of the pins.
 type limit struct {
 	placement *ring.Placement
-	before    int64
-	shared    bool
+	pins      *pinned
+	compaction.Limit
 }
 
 // Record notes a successful repair.
@@ -117,10 +122,6 @@ func (l *Ledger) At(table schema.UUID, at token.Token) time.Time {
 func (l *Ledger) Times(table schema.UUID, ranges token.Ranges) (oldest, newest time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.timesLocked(table, ranges)
-}
-
-func (l *Ledger) timesLocked(table schema.UUID, ranges token.Ranges) (oldest, newest time.Time) {
 	for _, r := range l.repairs[table] {
 		if len(ranges.Within(r.Ranges)) == 0 {
 			continue
@@ -148,25 +149,45 @@ func Slack(t *schema.Table) time.Duration {
 }
 
 // PurgeLimit implements compaction.PurgeLimit.
-func (l *Ledger) PurgeLimit(t *schema.Table, p *ring.Placement) (from int64, shared bool) {
+func (l *Ledger) PurgeLimit(t *schema.Table, p *ring.Placement) compaction.Limit {
+	out := compaction.Limit{From: math.MaxInt64}
 	if p == nil || p.Strategy.Kind == ring.Local {
-		return math.MaxInt64, false
+		return out
 	}
-	if known, ok := l.limits.Load(t.ID); ok && known.(*limit).placement == p {
-		return known.(*limit).before, known.(*limit).shared
+	if x, ok := l.limits.Load(t.ID); ok {
+		if known := x.(*limit); known.placement == p && (known.Ranges == nil || known.pins == l.Pins.of(t.ID)) {
+			return known.Limit
+		}
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before, ranges := int64(math.MaxInt64), l.Shared(p)
+	ranges, pins := l.Shared(p), l.Pins.of(t.ID)
+	out.Shared = len(ranges) > 0
 	if l.copies(p) {
 		// No tombstone may be purged, because rows that a tombstone hides may still arrive from another node.
-		before = 0
-	} else if len(ranges) > 0 && !l.ByTime(t) {
-		oldest, _ := l.timesLocked(t.ID, ranges)
-		before = max(oldest.Add(-Slack(t)).Unix(), 0)
+		out.From = 0
+	} else if out.Shared && !l.ByTime(t) {
+		out.Ranges = l.rangeLimitsLocked(t, ranges, pins)
 	}
-	l.limits.Store(t.ID, &limit{p, before, len(ranges) > 0})
-	return before, len(ranges) > 0
+	l.limits.Store(t.ID, &limit{p, pins, out})
+	return out
+}
+
+// rangeLimitsLocked gives each of the ranges the limit that its last repair and its pins allow.
+func (l *Ledger) rangeLimitsLocked(t *schema.Table, ranges token.Ranges, pins *pinned) *merge.RangeLimits {
+	var list []merge.RangeLimit
+	add := func(some token.Ranges, from int64) {
+		for _, r := range some {
+			// A tombstone with the time LongAgo never waits for a repair.
+			list = append(list, merge.RangeLimit{Range: r, From: max(min(from, pins.limitIn(r)), row.LongAgo+1)})
+		}
+	}
+	for _, r := range l.repairs[t.ID] {
+		add(ranges.Within(r.Ranges), r.At.Add(-Slack(t)).Unix())
+		ranges = ranges.Without(r.Ranges)
+	}
+	add(ranges, 0)
+	return merge.NewRangeLimits(list)
 }
 
 // This method reports whether a move that is under way gives this node a new token range. If so, the node may receive data from other

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/longlock"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Pin keeps tombstones that the Ledger would count as repaired. The Ledger compares the time of a deletion with the time of a repair, but
@@ -45,7 +46,7 @@ type Pins struct {
 	mu     longlock.Disk // guards tables and loaded, and is held during Save
 	tables map[schema.UUID][]*Pin
 	loaded bool
-	// limits maps the id of each table with pins to their lowest Pin.From.
+	// limits maps the id of each table with pins to a *pinned.
 	limits sync.Map
 }
 
@@ -124,10 +125,34 @@ func (p *Pins) Finish(table, repair schema.UUID, repaired, shared token.Ranges) 
 
 // Limit returns the time from which a table's tombstones are pinned, in Unix seconds, or MaxInt64. It takes no lock.
 func (p *Pins) Limit(table schema.UUID) int64 {
-	if from, ok := p.limits.Load(table); ok {
-		return from.(int64)
+	if x := p.of(table); x != nil {
+		return slices.MinFunc(*x, func(a, b Pin) int { return cmp.Compare(a.From, b.From) }).From
 	}
 	return math.MaxInt64
+}
+
+// pinned is an immutable copy of a table's pins.
+type pinned []Pin
+
+// of returns nil for a table without pins.
+func (p *Pins) of(table schema.UUID) *pinned {
+	x, _ := p.limits.Load(table)
+	list, _ := x.(*pinned)
+	return list
+}
+
+// limitIn returns the earliest time that is pinned anywhere in a range, or MaxInt64.
+func (x *pinned) limitIn(r token.Range) int64 {
+	from := int64(math.MaxInt64)
+	if x == nil {
+		return from
+	}
+	for _, pin := range *x {
+		if len(pin.Ranges.Within(token.Ranges{r})) > 0 {
+			from = min(from, pin.From)
+		}
+	}
+	return from
 }
 
 // Forget removes the pins of a dropped table from memory.
@@ -147,5 +172,5 @@ func (p *Pins) setLocked(table schema.UUID, list []*Pin) {
 		p.tables = map[schema.UUID][]*Pin{}
 	}
 	p.tables[table] = list
-	p.limits.Store(table, slices.MinFunc(list, func(a, b *Pin) int { return cmp.Compare(a.From, b.From) }).From)
+	p.limits.Store(table, new(pinned(sliceutil.Map(list, func(pin *Pin) Pin { return *pin }))))
 }

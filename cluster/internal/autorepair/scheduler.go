@@ -3,8 +3,6 @@
 // A replica may purge a tombstone after gc_grace_seconds, and the tombstone must have reached all replicas by then. So each range is
 // repaired within half of that time. The range's first replica runs the repair. No other node takes over if that replica is down, because
 // a repair needs all replicas anyway.
-//
-// Within this module, the package may import only cluster/ring, cql/schema, cql/token, and small utilities such as internal/sliceutil.
 package autorepair
 
 import (
@@ -36,10 +34,12 @@ type Part struct {
 
 // Options connect a Scheduler to its node. All fields but Trusted must be set. The functions are called on the Env's goroutine.
 type Options struct {
-	// Parts returns the units of repair that this node is responsible for, each with its repair interval. The result is empty while token
-	// ranges are moving, and in a single-node cluster.
+	// Parts returns the units of repair that this node is responsible for, each with its repair interval.
 	Parts func() map[Part]time.Duration
-	// Ready reports whether all replicas of a Part's token range are up.
+	// Last returns when a Part was last repaired, by whichever node and within whichever ranges, or the zero time. It is called when this
+	// node becomes responsible for the Part.
+	Last func(Part) time.Time
+	// Ready reports whether all replicas of a Part's token range are up, and are not changing.
 	Ready func(Part) bool
 	// Repair starts to repair a Part. It later calls "done" with the result, on the Env's goroutine. The repair slows down in favor of
 	// client traffic, unless the parameter "late" is true.
@@ -68,7 +68,6 @@ type Scheduler struct {
 	env    Env
 	opts   Options
 	paused bool
-	known  map[Part]time.Time // last repair times from before a restart, and of parts that this node no longer owns
 	parts  map[Part]*part
 	// This map has an entry for each repair interval that is in use. The entry says when the scheduler last started to repair a Part with
 	// that interval.
@@ -103,12 +102,9 @@ const (
 	shortInterval, shortRest = time.Hour, 4
 )
 
-// New returns a scheduler. The map "known" holds the saved time of each Part's last repair. The scheduler takes ownership of the map.
-func New(env Env, o Options, known map[Part]time.Time, paused bool) *Scheduler {
-	if known == nil {
-		known = map[Part]time.Time{}
-	}
-	s := &Scheduler{env: env, opts: o, known: known, paused: paused, parts: map[Part]*part{}, begun: map[time.Duration]time.Time{}, stop: func() {}}
+// New returns a scheduler.
+func New(env Env, o Options, paused bool) *Scheduler {
+	s := &Scheduler{env: env, opts: o, paused: paused, parts: map[Part]*part{}, begun: map[time.Duration]time.Time{}, stop: func() {}}
 	s.catchUp()
 	return s
 }
@@ -129,9 +125,6 @@ func (s *Scheduler) catchUp() {
 			return at
 		}
 		return now.Add(at.Sub(now) - unseen)
-	}
-	for key, at := range s.known {
-		s.known[key] = aged(at)
 	}
 	for _, p := range s.parts {
 		p.Last, p.Due, p.since, p.again = aged(p.Last), aged(p.Due), aged(p.since), aged(p.again)
@@ -183,16 +176,7 @@ func (s *Scheduler) Look() {
 
 // This method replaces the set of Parts that this node must repair, and returns the shortest of their repair intervals.
 func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least time.Duration) {
-	for key, p := range s.parts {
-		if _, ours := parts[key]; !ours {
-			delete(s.parts, key)
-			// Remember when the range was last repaired, because this node may become responsible for it again. While token ranges move,
-			// no node is responsible for any range.
-			if !p.Last.IsZero() && now.Sub(p.Last) < 2*p.Every {
-				s.known[key] = p.Last
-			}
-		}
-	}
+	maps.DeleteFunc(s.parts, func(key Part, _ *part) bool { return parts[key] == 0 })
 	used := map[time.Duration]bool{}
 	for key, every := range parts {
 		used[every] = true
@@ -201,8 +185,7 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 		}
 		p := s.parts[key]
 		if p == nil {
-			p = &part{State: State{Part: key, Last: s.known[key]}, since: now}
-			delete(s.known, key)
+			p = &part{State: State{Part: key, Last: s.opts.Last(key)}, since: now}
 			s.parts[key] = p
 		}
 		p.Every = every
@@ -213,11 +196,7 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 			p.Due = p.since.Add(every / 4)
 		}
 	}
-	// Forget dropped keyspaces, former ranges and former intervals. The map "parts" is empty while ranges move.
-	if len(parts) > 0 {
-		clear(s.known)
-		maps.DeleteFunc(s.begun, func(every time.Duration, _ time.Time) bool { return !used[every] })
-	}
+	maps.DeleteFunc(s.begun, func(every time.Duration, _ time.Time) bool { return !used[every] })
 	return least
 }
 

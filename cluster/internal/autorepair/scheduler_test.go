@@ -173,7 +173,8 @@ func (n *testNode) start() {
 			}
 			step()
 		},
-	}, maps.Clone(n.kept), false)
+		Last: func(p Part) time.Time { return n.kept[p] },
+	}, false)
 	n.s.Start()
 }
 
@@ -185,7 +186,7 @@ func TestPause(t *testing.T) {
 	begun, running := 0, false
 	s := New(h, Options{
 		Log: slog.New(slog.DiscardHandler), Parts: func() map[Part]time.Duration { return map[Part]time.Duration{p: every} },
-		Ready: func(Part) bool { return true },
+		Ready: func(Part) bool { return true }, Last: func(Part) time.Time { return time.Time{} },
 		Repair: func(ctx context.Context, _ Part, _ bool, done func(error)) {
 			begun, running = begun+1, true
 			var wait func()
@@ -199,7 +200,7 @@ func TestPause(t *testing.T) {
 			}
 			wait()
 		},
-	}, nil, false)
+	}, false)
 	s.Start()
 	if w.Run(every); begun != 1 || !running || !s.States()[0].Running {
 		t.Fatalf("%d repairs have begun, one runs: %t", begun, running)

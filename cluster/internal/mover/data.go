@@ -72,6 +72,7 @@ type Data struct {
 
 	// cleaning is held during Clean, so that an operator's cleanup waits for the automatic one.
 	cleaning longlock.Mutex
+	progress progress
 }
 
 func (d *Data) usable(s *metadata.State, n *ring.Node) bool {
@@ -91,13 +92,13 @@ func Admit(s *metadata.State, p stream.Plan) error {
 // the parameter "majority" is true, all live old replicas are sources. They must then form a majority.
 //
 // A node that replaces a dead node may go on although a needed replica is down, because that replica may be dead too. The result "partial"
-// is then true. For a system keyspace, the replacing node may even go on with no source at all.
-func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) (nodes []*ring.Node, partial bool, err error) {
+// is then true. For a system keyspace, the replacing node may even go on with no source at all. For a minor keyspace, any node may.
+func (d *Data) sources(s *metadata.State, x *ring.Shift, majority bool, keyspace string) (nodes []*ring.Node, partial bool, err error) {
 	up := slices.DeleteFunc(slices.Clone(x.Old), func(n *ring.Node) bool { return !d.usable(s, n) })
 	losers, dc := x.Losers(), s.Node(d.Self).DC
 	down := func(n *ring.Node) bool { return !s.IsLost(n.ID) && !ring.Has(up, n.ID) }
-	if x.Swap() && !majority && ring.Has(up, losers[0].ID) {
-		return losers, false, nil
+	if from := x.Predecessor(d.Self); from != nil && !majority && ring.Has(up, from.ID) {
+		return []*ring.Node{from}, false, nil
 	}
 	// The nodes that lose the range are always needed, because their rows are removed after the move.
 	needed := losers
@@ -106,8 +107,8 @@ func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) 
 	} else if near := ring.InDC(x.Old, dc); len(ring.InDC(up, dc)) <= len(near)/2 {
 		needed = append(near, losers...)
 	}
-	if i := slices.IndexFunc(needed, down); i >= 0 {
-		if partial = d.Gaps != nil && s.Replaces(d.Self) && (len(up) > 0 || system); !partial {
+	if i := slices.IndexFunc(needed, down); i >= 0 && !metadata.IsMinor(keyspace) {
+		if partial = d.Gaps != nil && s.Replaces(d.Self) && (len(up) > 0 || schema.IsSystem(keyspace)); !partial {
 			return nil, false, fmt.Errorf("node %v is down, and its data are needed: start it, or run nodetool removenode %v", needed[i].Internode, needed[i].ID)
 		}
 	}
@@ -137,6 +138,7 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err != nil {
 		return err
 	}
+	d.progress.begin(m.ID, d.Partitioner, pieces)
 	var streaming []*ring.Node
 	var group errgroup.Group
 	group.SetLimit(d.Sessions)
@@ -237,7 +239,7 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 				}
 				// A node that is not new may have been a replica of this range before, and may have led counter writes in it. The node
 				// needs the newest versions of its own counter shards back, so it copies counter tables from a majority of the replicas.
-				sources, partial, err := d.sources(s, &x, t.Counter && m.Kind != metadata.Joining, schema.IsSystem(keyspace))
+				sources, partial, err := d.sources(s, &x, t.Counter && m.Kind != metadata.Joining, keyspace)
 				if err != nil {
 					return nil, err
 				}
@@ -366,6 +368,7 @@ func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pi
 	for _, p := range pieces {
 		p.streamed = true
 	}
+	d.progress.finish(from.Internode)
 	return nil
 }
 

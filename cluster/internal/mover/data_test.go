@@ -56,10 +56,16 @@ func TestSources(t *testing.T) {
 	const refused = "refused"
 	for _, c := range []struct {
 		name, old, new, down string
+		keyspace             string
 		replaces, majority   bool
 		want                 string
 	}{
 		{name: "d takes the place of c", old: "abc", new: "abd", down: "a", want: "c"},
+		{name: "e and d take the places of b and c", old: "abc", new: "aed", want: "c"},
+		{name: "d and e take the places of b and c", old: "abc", new: "ade", want: "b"},
+		{name: "two places in two data centers", old: "abx", new: "ady", want: "abx"},
+		{name: "traces wait for nobody", keyspace: "system_traces", old: "abc", new: "abd", down: "bc", want: "a"},
+		{name: "roles do wait", keyspace: "system_auth", old: "abc", new: "abd", down: "c", want: refused},
 		{name: "counters need a majority", old: "abc", new: "abd", majority: true, want: "abc"},
 		{name: "the node that gives way is down", old: "abc", new: "abd", down: "c", want: refused},
 		{name: "one more copy, one node down", old: "abc", new: "abcd", down: "b", want: "ac"},
@@ -75,7 +81,7 @@ func TestSources(t *testing.T) {
 		if d.Gaps = new(refill.Gaps); c.replaces {
 			s.Lost = []metadata.Lost{{Node: schema.UUID{'c'}, Successor: d.Self}}
 		}
-		sources, partial, err := d.sources(s, &ring.Shift{Old: nodes(c.old), New: nodes(c.new)}, c.majority, false)
+		sources, partial, err := d.sources(s, &ring.Shift{Old: nodes(c.old), New: nodes(c.new)}, c.majority, c.keyspace)
 		got := ""
 		for _, n := range sources {
 			got += string(n.ID[:1])

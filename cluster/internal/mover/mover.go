@@ -35,7 +35,7 @@ type Env interface {
 	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
 }
 
-// Options connect a Mover to its node. All fields except JoinerPatience must be set. Callbacks into the Mover must run on the same
+// Options connect a Mover to its node. Data, Propose and Work must be set. Callbacks into the Mover must run on the same
 // goroutine as the callbacks of the Env.
 type Options struct {
 	Data *Data
@@ -46,6 +46,12 @@ type Options struct {
 	// JoinerPatience is how long a joining node may be down before its join is cancelled. 0 means a minute. The limit is needed because
 	// writes depend on the joining node while the join lasts.
 	JoinerPatience time.Duration
+	// Widen tries in the background to bring the cluster to metadata.WideFormat. If it is nil, this node asks for no joint move.
+	Widen func()
+	// Gather returns how long this node's join or decommission waits for nodes that have not appeared yet.
+	Gather func() time.Duration
+	// HasRoom reports whether the disk allows a cleanup to be put off. It must not block.
+	HasRoom func() bool
 }
 
 const (
@@ -71,10 +77,11 @@ type Mover struct {
 	// state is the version of the metadata from which the caches "shifts" and "awaited" were computed. Both caches are keyed by the id of
 	// a move.
 	state *metadata.State
-	// shifts holds, for each move in the phase Finishing, the ranges whose replicas change.
+	// shifts holds, for each move in the phase Moving or Finishing, the ranges of major keyspaces whose replicas change.
 	shifts map[uint64]metadata.Shifts
 	// awaited holds, for each move in the phase Moving, the nodes that still have to copy data.
 	awaited map[uint64][]*ring.Node
+	growth  growth
 
 	// proposed holds the steps whose proposals to the metadata log are under way.
 	proposed map[metadata.MoveStep]bool
@@ -146,13 +153,11 @@ func (m *Mover) Look() {
 		}
 		m.state, m.shifts, m.awaited = s, map[uint64]metadata.Shifts{}, map[uint64][]*ring.Node{}
 		for _, x := range s.Moves {
-			switch x.Phase {
-			case metadata.Moving:
-				m.awaited[x.ID] = s.Awaited(x)
-			case metadata.Finishing:
-				m.shifts[x.ID] = s.Shifts(x)
+			if x.Phase == metadata.Moving || x.Phase == metadata.Finishing {
+				m.awaited[x.ID], m.shifts[x.ID] = s.Awaited(x), s.Shifts(x).Major()
 			}
 		}
+		m.followGrowth(s)
 	}
 	for _, p := range m.polls {
 		p.used = false
@@ -162,7 +167,10 @@ func (m *Mover) Look() {
 	}
 	m.work(s)
 	for _, x := range s.Moves {
-		if m.leads(s, x) && m.phaseOver(s, x) {
+		if !m.leads(s, x) {
+			continue
+		}
+		if m.excuseAbsent(s, x); m.phaseOver(s, x) {
 			m.propose(metadata.MoveStep{Action: metadata.Advance, Move: x.ID, Phase: x.Phase})
 		}
 	}
@@ -214,7 +222,7 @@ func (m *Mover) enter(s *metadata.State) {
 		end(nil)
 	// Writes go to this node as soon as the move begins, so the others must see that it is up.
 	case e.tried != s && len(m.proposed) == 0 && m.poll(s, question{verb: messaging.Sees}).complete():
-		step := metadata.MoveStep{Action: metadata.Enter, Node: self.ID, Register: e.register}
+		step := metadata.MoveStep{Action: metadata.Enter, Node: self.ID, Register: e.register, Together: m.opts.Widen != nil}
 		switch o := s.Try(&step); {
 		case o.Refused == "":
 			m.propose(step)
@@ -224,7 +232,9 @@ func (m *Mover) enter(s *metadata.State) {
 			if o.Refused != e.waitsFor {
 				m.data.Log.Info("Waiting to join", slog.String("reason", o.Refused))
 			}
-			e.tried, e.waitsFor = s, o.Refused
+			if e.tried, e.waitsFor = s, o.Refused; step.Together && s.GainsByWidening(&step) {
+				m.opts.Widen()
+			}
 		}
 	}
 }
@@ -251,15 +261,27 @@ func (m *Mover) first(s *metadata.State) bool {
 	return i >= 0 && nodes[i].ID == m.data.Self
 }
 
+// excuseAbsent lets a move go on without the nodes that are down and would copy only minor keyspaces.
+func (m *Mover) excuseAbsent(s *metadata.State, x *metadata.Move) {
+	for _, n := range m.awaited[x.ID] {
+		if !m.data.usable(s, n) && x.Keyspace == "" && !x.Involves(n.ID) && !ring.Has(m.shifts[x.ID].Nodes((*ring.Shift).Takers), n.ID) {
+			m.propose(metadata.MoveStep{Action: metadata.Ready, Node: n.ID, Move: x.ID, Phase: x.Phase})
+		}
+	}
+}
+
 func (m *Mover) phaseOver(s *metadata.State, x *metadata.Move) bool {
 	switch x.Phase {
+	case metadata.Announced:
+		known := m.knownFor(s, x.Epoch)
+		return known >= Drain && !m.gathers(s, x, known)
 	case metadata.Moving:
-		return len(m.awaited[x.ID]) == 0
+		return len(m.awaited[x.ID]) == 0 && m.allPresent(s, x)
 	case metadata.Finishing:
 		p := m.poll(s, question{messaging.LogAwait, x.Epoch})
 		return p.complete() && fenced(m.shifts[x.ID], func(n *ring.Node) bool { return p.yes[n.ID] || s.IsLost(n.ID) })
 	}
-	return m.drained(s, x.Epoch)
+	return m.knownFor(s, x.Epoch) >= Drain
 }
 
 // This function reports whether writes may stop going to the old replicas of a move. The danger is a coordinator with outdated metadata,
@@ -281,10 +303,18 @@ func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
 	return true
 }
 
-// This method reports whether all live nodes have reached an epoch, and requests with older epochs have then had their grace period.
-func (m *Mover) drained(s *metadata.State, epoch uint64) bool {
-	p := m.poll(s, question{messaging.LogAwait, epoch})
-	return p.complete() && m.env.Now().Sub(p.completed) >= Drain
+// knownFor returns for how long all live nodes have had an epoch. After the time Drain, requests with older epochs have had their grace
+// period.
+func (m *Mover) knownFor(s *metadata.State, epoch uint64) time.Duration {
+	if p := m.poll(s, question{messaging.LogAwait, epoch}); p.complete() {
+		return m.env.Now().Sub(p.completed)
+	}
+	return 0
+}
+
+// cleanupDue reports whether this node should now remove the rows that it has lost up to an epoch. A cleanup that has begun goes on.
+func (m *Mover) cleanupDue(s *metadata.State, epoch uint64) bool {
+	return m.knownFor(s, epoch) >= Drain && (m.fence.Load() == epoch || !m.putsOff(s))
 }
 
 // due returns the job that this node should run now, and the step that reports the job's success to the metadata log. The job is nil if
@@ -297,7 +327,7 @@ func (m *Mover) due(s *metadata.State) (metadata.MoveStep, func(context.Context)
 				func(ctx context.Context) error { return m.data.Copy(ctx, s, x) }
 		}
 	}
-	if epoch := s.UncleanSince(self); epoch != 0 && !s.IsLost(self) && m.drained(s, epoch) {
+	if epoch := s.UncleanSince(self); epoch != 0 && !s.IsLost(self) && m.cleanupDue(s, epoch) {
 		// Refuse requests with older epochs before the cleanup begins. Otherwise a late write to a range that this node has given up would
 		// survive the cleanup.
 		m.fence.Store(epoch)

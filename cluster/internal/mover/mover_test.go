@@ -29,7 +29,7 @@ type bench struct {
 }
 
 func newBench(self byte, down string, members []*ring.Node, motion metadata.Motion) *bench {
-	b := &bench{state: &metadata.State{Topology: ring.New(members), Motion: motion}, now: time.Unix(1e9, 0)}
+	b := &bench{state: &metadata.State{Topology: ring.New(members), Schema: schema.NewSnapshot(), Motion: motion}, now: time.Unix(1e9, 0)}
 	d := dataOf(self, down)
 	d.State = func() *metadata.State { return b.state }
 	b.Mover = New(b, Options{

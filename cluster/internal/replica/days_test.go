@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"log/slog"
-	"maps"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -145,7 +144,6 @@ func (r *day) cameRound(x token.Range, now time.Time) {
 
 // keep starts a node's repair schedule, which runs until the node crashes.
 func (r *day) keep(n *node) {
-	known := maps.Clone(r.kept[n])
 	coord, life := n.coord, n.life
 	autorepair.New(n.host, autorepair.Options{
 		Log: slog.New(slog.DiscardHandler),
@@ -207,7 +205,8 @@ func (r *day) keep(n *node) {
 			}
 			n.host.AfterFunc(time.Second, look)
 		},
-	}, known, false).Start()
+		Last: func(p autorepair.Part) time.Time { return r.kept[n][p] },
+	}, false).Start()
 }
 
 // keyRanges returns a range as ranges of keys, which do not wrap around.

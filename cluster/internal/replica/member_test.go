@@ -25,6 +25,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/compaction"
 )
 
 // member adds the metadata log, the mover and streams to a simulated node, as package cluster does to a real one.
@@ -69,9 +71,10 @@ func (m *member) boot() {
 func (m *member) open() {
 	m.place(m.machine.State())
 	ledger := &autorepair.Ledger{Self: m.self.ID, Partitioner: token.Murmur3{}, ByTime: func(*schema.Table) bool { return false }}
-	m.purgeLimit = func(t *schema.Table) (int64, bool) {
-		from, shared := ledger.PurgeLimit(t, m.placed.Load())
-		return feed.PurgeLimit(m.state.Load(), m.self.ID, t, from), shared
+	m.purgeLimit = func(t *schema.Table) compaction.Limit {
+		l := ledger.PurgeLimit(t, m.placed.Load())
+		l.From = feed.PurgeLimit(m.state.Load(), m.self.ID, t, l.From)
+		return l
 	}
 	m.end()
 	m.start()
@@ -81,7 +84,12 @@ func (m *member) open() {
 		Admit: func(_ context.Context, p stream.Plan) error { return mover.Admit(m.machine.State(), p) },
 	})
 	m.serveStreams(streams)
+	var widen func()
+	if m.cluster.joint {
+		widen = m.widen
+	}
 	m.mover = mover.New(m.host, mover.Options{
+		Widen: widen, HasRoom: func() bool { return m.cluster.joint },
 		Work: m.work, Propose: func(step *metadata.MoveStep, done func()) {
 			m.propose(&metadata.Command{Move: step}, func(metadata.Outcome) { done() })
 		},
@@ -104,6 +112,13 @@ func (m *member) open() {
 		m.cluster.opened(m)
 	}
 	m.mover.Join(&m.options.Self, func(err error) { m.away = err != nil })
+}
+
+// widen brings the cluster to the format for joint moves.
+func (m *member) widen() {
+	s := m.machine.State()
+	step := &metadata.Step{Format: metadata.WideFormat, Ready: sliceutil.Map(s.Topology.Nodes(), func(n *ring.Node) schema.UUID { return n.ID })}
+	m.propose(&metadata.Command{Schema: s.Carrying(step, "ks")}, func(metadata.Outcome) {})
 }
 
 func (m *member) propose(c *metadata.Command, done func(metadata.Outcome)) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"os"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -20,15 +21,18 @@ import (
 // replace nodes, change the replication, and take moves back, also several at once. Clients write, delete, count and
 // compare-and-set meanwhile. Nodes crash, pause and are cut off, most often just after a step of a move or a stream.
 // Nothing acknowledged may be lost or come back, every move must end, and no node may keep rows that are not its own.
-func TestMoves(t *testing.T) {
+func TestMoves(t *testing.T) { runMoves(t, 18, false) }
+
+func runMoves(t *testing.T, seeds int, joint bool) map[string]int {
 	seen := map[string]int{}
-	many(t, 18, func(t *testing.T, seed uint64) (got tally) {
-		synctest.Test(t, func(t *testing.T) { got = movesOf(t, seed, seen) })
+	many(t, seeds, func(t *testing.T, seed uint64) (got tally) {
+		synctest.Test(t, func(t *testing.T) { got = movesOf(t, seed, seen, joint) })
 		return got
 	})
 	for _, what := range slices.Sorted(maps.Keys(seen)) {
 		t.Logf("%7d %s", seen[what], what)
 	}
+	return seen
 }
 
 // changing is a simulated cluster whose ring changes.
@@ -45,7 +49,9 @@ type changing struct {
 	// has at least leastCopies, which is 2.
 	rough, mortal bool
 	leastCopies   int
-	seen          map[string]int
+	// joint says that nodes join and leave in groups. The variable SIMULATOR_JOINT sets it in the tests of feeds and transactions too.
+	joint bool
+	seen  map[string]int
 	// returned is called when a node that was cut off is back, before it has heard what it has missed.
 	returned func(*member)
 	// opened, unless nil, is called when a node has opened its data.
@@ -57,7 +63,7 @@ func newChanging(r *testRing, seed uint64, seen map[string]int) *changing {
 	copies := 1 + int(seed%3)
 	c := &changing{
 		testRing: r, dcs: []string{"dc1", "dc2"}[:1+seed/3%2], tokens: []int{1, 3, 16}[seed/6%3],
-		seen: seen, leastCopies: 1,
+		seen: seen, leastCopies: 1, joint: os.Getenv("SIMULATOR_JOINT") != "",
 	}
 	random := c.world.Rand()
 	if c.mortal = copies > 1 && random.IntN(2) == 0; c.mortal {
@@ -71,9 +77,10 @@ func newChanging(r *testRing, seed uint64, seen map[string]int) *changing {
 	return c
 }
 
-func movesOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
+func movesOf(t *testing.T, seed uint64, seen map[string]int, joint bool) (got tally) {
 	c := newChanging(emptyRing(t, seed, testTable(1, types.TInt)).withSickness(seed), seed, seen)
 	defer c.close()
+	c.joint = c.joint || joint
 	load := c.load(&got)
 	history := c.compete([][]byte{intBytes(0), intBytes(1), intBytes(2), intBytes(3), intBytes(4), intBytes(5)}, &got)
 	if !c.change() {
@@ -133,7 +140,7 @@ func (c *changing) add(dc string, replace netip.AddrPort) {
 	m := &member{node: &node{ring: c.testRing, host: c.world.AddHost(a)}, cluster: c, options: metadata.Options{
 		Path: "metadata.log", Base: schema.NewSnapshot(), Replace: replace, HasData: func(s *schema.Snapshot) bool { return s.Keyspaces.At("ks") != nil },
 		Self: metadata.Register{
-			Cluster: "c", Partitioner: token.Murmur3{}.Class(), NumTokens: c.tokens, Copies: 3, Node: metadata.NodeRecord{Internode: a, Native: a, DC: dc, Rack: "r"},
+			Format: metadata.WideFormat, Cluster: "c", Partitioner: token.Murmur3{}.Class(), NumTokens: c.tokens, Copies: 3, Node: metadata.NodeRecord{Internode: a, Native: a, DC: dc, Rack: "r"},
 		},
 	}}
 	for _, x := range c.members {
@@ -185,6 +192,7 @@ func (c *changing) operate() {
 	step := func(s metadata.MoveStep) { m.propose(&metadata.Command{Move: &s}, func(metadata.Outcome) {}) }
 	spare := len(slices.DeleteFunc(serving, func(x *member) bool { return x.departs || x.self.DC != m.self.DC })) > 2
 	switch kind := random.IntN(9); {
+	case c.joint && c.operateJointly(m):
 	case kind < 2 && spare && c.mortal && !slices.ContainsFunc(c.members, func(x *member) bool { return x.departs }):
 		c.kill(m, kind == 0)
 	case kind < 3 && spare && (c.mortal || c.leastCopies == 1 || len(c.newest.Topology.Nodes()) > 4):
@@ -238,6 +246,7 @@ func (c *changing) reached(s *metadata.State, by *member) {
 		if m.Epoch == s.Epoch {
 			c.world.Note("move %d, %s of %v%v: phase %d", m.ID, m.Kind, m.Node, m.Replication, m.Phase)
 			c.point(fmt.Sprint("phase ", m.Phase), by)
+			c.endanger(s, m)
 		}
 	}
 	if len(s.Moves) > max(len(old.Moves), 1) {
@@ -246,6 +255,9 @@ func (c *changing) reached(s *metadata.State, by *member) {
 	for _, m := range old.Moves {
 		if s.Move(m.ID) == nil {
 			c.seen[fmt.Sprintf("%s, completed: %t", m.Kind, m.Phase == metadata.Finishing)]++
+			if c.joint && len(m.Tokens) > 1 && !old.Replaces(m.Node) && m.Phase > metadata.Announced {
+				c.seen[fmt.Sprintf("joint %s, completed: %t", m.Kind, m.Phase == metadata.Finishing)]++
+			}
 			c.point("end of a move", by)
 		}
 	}

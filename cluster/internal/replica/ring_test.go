@@ -30,6 +30,7 @@ import (
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -80,7 +81,7 @@ type node struct {
 	hints   *hint.Keeper
 	// member is nil in a ring that does not change.
 	member     *member
-	purgeLimit func(*schema.Table) (int64, bool)
+	purgeLimit compaction.PurgeLimit
 	// compactedAt is the engine's clock, in Unix seconds. Its goroutines cannot ask the world's.
 	compactedAt atomic.Int64
 	// cutOff says that the node and the others see each other as down.

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // AwaitReplication waits until a keyspace's data have reached their new replicas after an ALTER KEYSPACE. Repair, rebuild and cleanup call
@@ -21,6 +22,18 @@ func (v *View) AwaitReplication(ctx context.Context, keyspace string) error {
 // progress in that state, or if a move has begun since.
 func (v *View) MovedSince(before *metadata.State) bool {
 	return len(before.Moves) > 0 || before.LastMove != v.Metadata().LastMove
+}
+
+// RangesMovedSince reports whether the replicas of some ranges of a keyspace may have changed since the state "before", or are changing.
+func (v *View) RangesMovedSince(before *State, keyspace string, ranges token.Ranges) bool {
+	now, by := v.State(), v.opts.Partitioner
+	was, is := before.Placements.Of(keyspace), now.Placements.Of(keyspace)
+	// Two moves that neither state shows may have taken a range away and brought it back.
+	running := sliceutil.Count(now.Meta.Moves, func(m *metadata.Move) bool { return m.ID > before.Meta.LastMove })
+	if was == nil || is == nil || now.Meta.LastMove-before.Meta.LastMove-uint64(running) > 1 {
+		return v.MovedSince(before.Meta)
+	}
+	return ring.Differ(by, was, was.Other(), ranges) || ring.Differ(by, was, is, ranges) || ring.Differ(by, is, is.Other(), ranges)
 }
 
 // Joining reports whether the node has yet to take over its share of the data.

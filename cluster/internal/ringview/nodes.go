@@ -90,7 +90,8 @@ func (v *View) Datacenters() (names []string) {
 // TokenCount returns the number of a node's tokens. While the node joins or leaves, it counts the tokens that the node will have or had.
 func TokenCount(s *metadata.State, x *ring.Node) int {
 	if m := s.MoveOf(x.ID); m != nil {
-		return max(len(m.Tokens[0].Before), len(m.Tokens[0].After))
+		c := m.Tokens[slices.IndexFunc(m.Tokens, func(c metadata.TokenChange) bool { return c.Node == x.ID })]
+		return max(len(c.Before), len(c.After))
 	}
 	return len(x.Tokens)
 }

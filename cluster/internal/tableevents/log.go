@@ -5,7 +5,6 @@ package tableevents
 import (
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"maps"
 	"sync"
@@ -36,6 +35,8 @@ type Log struct {
 	ByTime bool
 	// Exists reports whether the schema has a table.
 	Exists func(table schema.UUID) bool
+	// AllowsAddenda reports whether all nodes can read the records of single repairs. It may be nil.
+	AllowsAddenda func() bool
 
 	// This is what Log.Mark returned when the node last started. Hints and batches from before that start have earlier times, and all
 	// others have later times.
@@ -52,6 +53,8 @@ type Log struct {
 	// This ledger holds the time at which each range was repaired. It differs from the repair scheduler's ledger in two ways. Its entries
 	// do not expire. It also includes the repair records of other nodes, if this node has taken over their data.
 	repairs autorepair.Ledger
+	// addenda has an entry for each table whose repairs may be stored singly. It is nil before Load, and mu guards it.
+	addenda map[schema.UUID]*addenda
 	// This map holds the newest repair that other nodes have reported for each table. The key is the table's id, and the value is the
 	// repair's time.Time.
 	elsewhere sync.Map
@@ -92,11 +95,7 @@ func (g *Log) Load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for id := range all[repaired].Keys() {
-		for _, x := range all.repairs(id) {
-			g.repairs.Record(id, x)
-		}
-	}
+	g.loadRepairs(all)
 	for _, kind := range []Kind{Truncated, Dropped} {
 		for id := range all[kind].Keys() {
 			g.Clock.Pass(all.Millis(kind, id) * 1000)
@@ -211,7 +210,7 @@ func (g *Log) NoteDrop(d Drop, at int64) error {
 		return err
 	}
 	g.repairs.Forget(func(id schema.UUID) bool { return id != table })
-	return errors.Join(err, g.store(repaired, table, nil))
+	return errors.Join(err, g.removeAddendaLocked(table), g.store(repaired, table, nil))
 }
 
 // Truncations returns the entries of system.local.truncated_at, by table id. As in Cassandra, a table that is no longer in the schema has
@@ -238,26 +237,6 @@ func (g *Log) RepairedAt(table schema.UUID, ranges token.Ranges) time.Time {
 
 // EmptiedAt returns the time of a table's last truncation or drop, in the unit of Mark. It returns 0 if there was none.
 func (g *Log) EmptiedAt(table schema.UUID) int64 { return g.Records().EmptiedAt(table) }
-
-// LowerRepairs caps all recorded repair times at the given time. Later repair times were recorded by a clock that was ahead.
-func (g *Log) LowerRepairs(to time.Time) (err error) {
-	tables, _ := g.repairs.Lower(to)
-	for _, table := range tables {
-		err = errors.Join(err, g.NoteRepairs(table))
-	}
-	return err
-}
-
-// NoteRepairs records repairs of a table in which all replicas took part.
-func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	for _, x := range list {
-		g.repairs.Record(table, x)
-	}
-	b, _ := json.Marshal(g.repairs.Repairs(table)) // JSON can encode every field, so this cannot fail
-	return g.store(repaired, table, b)
-}
 
 // repairedBefore returns a cutoff time in Unix seconds, given the time of a token's last repair. The token's tombstones may have been
 // purged if they are older than the cutoff. Every write from before the cutoff has reached all replicas, or is no longer expected to reach

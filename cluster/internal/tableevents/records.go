@@ -3,10 +3,8 @@ package tableevents
 import (
 	"cmp"
 	"encoding/binary"
-	"encoding/json"
 	"maps"
 
-	"github.com/helenusdb/helenus/cluster/internal/autorepair"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/immutable"
 	"github.com/helenusdb/helenus/storage/row"
@@ -140,13 +138,6 @@ func (f Records) Drop(table schema.UUID) Drop {
 		d.Epoch, d.Exact = binary.BigEndian.Uint64(b), b[8] == 1
 	}
 	return d
-}
-
-func (f Records) repairs(table schema.UUID) (list []autorepair.Repaired) {
-	if json.Unmarshal([]byte(f[repaired].At(table)), &list) != nil {
-		return nil
-	}
-	return list
 }
 
 func (f Records) add(kind Kind, r *row.Row, column schema.ColumnID, now int64) {

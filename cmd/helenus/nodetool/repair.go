@@ -204,6 +204,7 @@ func autoRepairStatus(ctx context.Context, c *call) error {
 		t.add(name, "| "+strconv.Itoa(len(parts)), "| "+(time.Duration(parts[0].Every)*time.Second).String(), "| "+last, "| "+minute(parts[0].Due), "| "+now)
 	}
 	t.print(c)
+	printObstacles(c, s.Parts)
 	return nil
 }
 
@@ -232,4 +233,19 @@ func repairSummary(ctx context.Context, c *call) error {
 		repaired.print(c)
 	}
 	return nil
+}
+
+// printObstacles names the ranges whose repairs must wait, with one line for each keyspace and reason.
+func printObstacles(c *call, parts []admin.ScheduledRepair) {
+	ranges := map[string][]string{}
+	for _, p := range parts {
+		if p.Obstacle != "" {
+			head := fmt.Sprintf("These ranges of %s wait, because %s", p.Keyspace, p.Obstacle)
+			ranges[head] = append(ranges[head], "("+p.Start+","+p.End+"]")
+		}
+	}
+	for _, head := range slices.Sorted(maps.Keys(ranges)) {
+		slices.Sort(ranges[head])
+		c.printf("%s: %s\n", head, strings.Join(slices.Compact(ranges[head]), " "))
+	}
 }

@@ -95,6 +95,9 @@ func status(ctx context.Context, c *call) error {
 	if r.Note != "" {
 		c.printf("Note: %s\n", r.Note)
 	}
+	for _, change := range r.Changes {
+		c.printf("Progress: %v\n", change)
+	}
 	for _, d := range r.Owed {
 		c.printf("Owed: %v\n", d)
 	}

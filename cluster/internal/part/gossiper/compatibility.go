@@ -8,9 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
-	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/row"
@@ -95,15 +93,7 @@ func (gs *Gossiper) stepToLateExpiry(ctx context.Context) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	step, err := gs.opts.Meta.StepTo(ctx, format.V7)
-	if step != nil {
-		// The cluster's data format can be raised only as part of a schema change. So the code below proposes a schema change that alters
-		// nothing.
-		k := s.Schema.Keyspaces.At("system_traces")
-		same := schema.AppendChange(nil, &schema.PutKeyspace{Name: k.Name, DurableWrites: k.DurableWrites, Replication: k.Replication})
-		_, err = gs.opts.Meta.Propose(ctx, &metadata.Command{ID: gs.opts.UUIDs.Next(), Schema: &metadata.SchemaChange{Base: s.Schema.Epoch, Change: same, Step: step}})
-	}
-	if err != nil {
+	if err := gs.opts.Meta.Raise(ctx, gs.opts.UUIDs.Next(), format.V7); err != nil {
 		gs.opts.Log.Debug("The cluster cannot keep expiry times after 2038 yet", slog.Any("error", err))
 	}
 	return gs.opts.Meta.State().Format >= format.V7

@@ -85,10 +85,10 @@ func (gs *Gossiper) SwitchGossip(on bool) error {
 func (gs *Gossiper) Endpoints() []gossip.Endpoint {
 	if gs.opts.Peers != nil {
 		all := gs.opts.Peers.Gossip.Endpoints()
-		// The gossip values SchemaDigest and PagingForms are left out of the result, because Cassandra does not have them.
+		// Some gossip values are left out of the result, because Cassandra does not have them.
 		for i := range all {
 			all[i].Values = slices.DeleteFunc(slices.Clone(all[i].Values), func(v gossip.Value) bool {
-				return v.State == gossip.SchemaDigest || v.State == gossip.PagingForms
+				return v.State == gossip.SchemaDigest || v.State == gossip.PagingForms || v.State == gossip.MoveProgress
 			})
 		}
 		return all

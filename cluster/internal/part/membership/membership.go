@@ -56,6 +56,8 @@ type moves struct {
 	loop *loop.Loop
 	// departed is closed when the node leaves the cluster, or finds that it was removed.
 	departed chan struct{}
+	// hasRoom is the latest result of Service.hasRoom.
+	hasRoom atomic.Bool
 }
 
 // newMoverData creates the mover.Data, which copies and removes this node's data when token ranges move.
@@ -131,12 +133,20 @@ func (mb *Service) StartMover() {
 			return err
 		}, func(error) { done() })
 	}
-	options := mover.Options{Data: mb.Data, Work: work, Propose: propose, JoinerPatience: mb.opts.JoinerPatience}
-	m := &moves{loop: l, departed: make(chan struct{}), Mover: mover.New(l, options)}
+	m := &moves{loop: l, departed: make(chan struct{})}
+	options := mover.Options{Data: mb.Data, Work: work, Propose: propose, JoinerPatience: mb.opts.JoinerPatience, HasRoom: m.hasRoom.Load}
+	if mb.opts.JointMoves != jointNever {
+		options.Widen, options.Gather = mb.widenSoon, mb.gatherTime
+	}
+	m.Mover = mover.New(l, options)
 	go l.Run()
 	mb.moves.Store(m)
 	l.Post(m.Look)
 	mb.opts.Life.Go(mb.leaveWhenRemoved)
+	mb.opts.Life.Go(func() { mb.watchMoves(m) })
+	if mb.opts.JointMoves == jointAlways {
+		mb.opts.Life.Go(mb.widenWhenPossible)
+	}
 }
 
 func (mb *Service) proposeStep(ctx context.Context, step *metadata.MoveStep) (metadata.Outcome, error) {

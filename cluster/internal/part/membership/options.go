@@ -62,6 +62,7 @@ type Options struct {
 	Dir            string
 	FS             vfs.FS
 	JoinerPatience time.Duration
+	JointMoves     string
 	Log            *slog.Logger
 	Partitioner    token.Partitioner
 	Streams        stream.Settings

@@ -103,11 +103,15 @@ func (mb *Service) Decommission(ctx context.Context, force bool) (warning string
 	switch mode := mb.Mode(); mode {
 	case "LEAVING":
 	case "NORMAL":
-		if err := mb.prepareLeave(ctx, force); err != nil {
-			return "", err
-		}
-		if err := mb.beginStep(ctx, &metadata.MoveStep{Action: metadata.Leave, Node: mb.opts.Self.ID}); err != nil {
-			return "", err
+		// If another node comes first, the checks must run again.
+		for again := true; again; {
+			step := mb.leaveStep()
+			if err = mb.prepareLeave(ctx, step, force); err == nil {
+				again, err = mb.tryStep(ctx, step)
+			}
+			if err != nil {
+				return "", err
+			}
 		}
 		mb.opts.Log.Info("LEAVING: replaying batch log and streaming data to other nodes")
 	default:
@@ -133,7 +137,7 @@ func (mb *Service) Decommission(ctx context.Context, force bool) (warning string
 }
 
 // prepareLeave delivers what this node owes, as far as it can. Unless "force" is set, it then checks that the node can be spared.
-func (mb *Service) prepareLeave(ctx context.Context, force bool) error {
+func (mb *Service) prepareLeave(ctx context.Context, step *metadata.MoveStep, force bool) error {
 	var failed error
 	for {
 		// The checks need the ring and the replication that the decommission will meet, so they run again after it has waited for its turn.
@@ -141,11 +145,12 @@ func (mb *Service) prepareLeave(ctx context.Context, force bool) error {
 			return err
 		}
 		before := mb.opts.Cluster.Metadata()
-		o, err := mb.awaitTurn(ctx, &metadata.MoveStep{Action: metadata.Leave, Node: mb.opts.Self.ID})
-		if err != nil || o.Refused != "" { // beginStep reports a refusal
+		o, err := mb.awaitTurn(ctx, step)
+		if err != nil || o.Refused != "" { // tryStep reports a refusal
 			return err
 		}
-		if failed = mb.Debts.Settle(ctx); mb.opts.Cluster.Metadata().Shifted == before.Shifted {
+		failed = mb.Debts.Settle(ctx)
+		if now := mb.opts.Cluster.Metadata(); now.Shifted == before.Shifted && now.Topology == before.Topology {
 			break
 		}
 	}
@@ -196,27 +201,36 @@ func (mb *Service) checkReplicasRemain(force bool) error {
 // beginStep proposes one step of a ring change to the metadata log, on behalf of an operator. It first waits for the moves and cleanups
 // that conflict with the step.
 func (mb *Service) beginStep(ctx context.Context, step *metadata.MoveStep) error {
-	if err := mb.opts.Meta.CanMove(mb.opts.Cluster.LivePeers()); err != nil {
-		return admin.Failed("%v", err)
-	}
 	for {
-		o, err := mb.awaitTurn(ctx, step)
-		if err == nil && o.Refused == "" {
-			o, err = mb.proposeStep(ctx, step)
+		if again, err := mb.tryStep(ctx, step); !again {
+			return err
 		}
-		switch {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case errors.Is(err, metadata.ErrNotApplied):
-			return admin.Failed("The command has timed out, because %v. See nodetool status for its result", metadata.ErrNotApplied)
-		case err != nil:
-			return admin.Failed("No majority of the nodes that keep the cluster's metadata answered in time. %s", metadata.RecoverAdvice)
-		case o.Refused == "":
-			return nil
-		case !o.Stale:
-			return admin.Failed("%s", o.Refused)
+		if _, err := mb.awaitTurn(ctx, step); err != nil {
+			return err
 		}
 	}
+}
+
+// tryStep proposes a step once. The result "again" is true if the step has to wait for another move or a cleanup.
+func (mb *Service) tryStep(ctx context.Context, step *metadata.MoveStep) (again bool, err error) {
+	if err := mb.opts.Meta.CanMove(mb.opts.Cluster.LivePeers()); err != nil {
+		return false, admin.Failed("%v", err)
+	}
+	o := mb.opts.Cluster.Metadata().Try(step)
+	if o.Refused == "" {
+		o, err = mb.proposeStep(ctx, step)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return false, ctx.Err()
+	case errors.Is(err, metadata.ErrNotApplied):
+		return false, admin.Failed("The command has timed out, because %v. See nodetool status for its result", metadata.ErrNotApplied)
+	case err != nil:
+		return false, admin.Failed("No majority of the nodes that keep the cluster's metadata answered in time. %s", metadata.RecoverAdvice)
+	case o.Refused != "" && !o.Stale:
+		return false, admin.Failed("%s", o.Refused)
+	}
+	return o.Stale, nil
 }
 
 // awaitTurn waits until no move or cleanup conflicts with a step, and returns the outcome that the step would then have.
@@ -226,6 +240,9 @@ func (mb *Service) awaitTurn(ctx context.Context, step *metadata.MoveStep) (o me
 		if o = s.Try(step); o.Stale && o.Refused != logged {
 			mb.opts.Log.Info("Waiting to "+string(step.Action), slog.String("reason", o.Refused))
 		}
+		if o.Stale && step.Together && s.GainsByWidening(step) {
+			mb.widenSoon()
+		}
 		return !o.Stale
 	})
 	return o, err
@@ -234,7 +251,9 @@ func (mb *Service) awaitTurn(ctx context.Context, step *metadata.MoveStep) (o me
 // RemoveDead declares a node dead, and waits until the node has been removed from the ring.
 func (mb *Service) RemoveDead(ctx context.Context, id schema.UUID, force bool) (warning string, err error) {
 	keyspaces := mb.opts.Cluster.CopyCheck(mb.opts.Cluster.Metadata()).LastCopies(id)
-	if err := mb.beginStep(ctx, &metadata.MoveStep{Action: metadata.Remove, Node: id, Force: force}); err != nil {
+	step := &metadata.MoveStep{Action: metadata.Remove, Node: id, Force: force}
+	mb.spareMoves(ctx, step)
+	if err := mb.beginStep(ctx, step); err != nil {
 		return "", err
 	}
 	warning = mb.warnOfLastCopies(id, keyspaces)

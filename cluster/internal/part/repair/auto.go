@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path"
 	"slices"
@@ -62,14 +63,15 @@ func (rs *Service) OpenSchedule() error {
 	}
 	l := loop.New(nil, loop.NewRandom())
 	s := &schedule{loop: l, Scheduler: autorepair.New(l, autorepair.Options{
-		Parts: rs.OwnedRepairRanges, Ready: rs.partReady, Trusted: rs.opts.Clock.Trusted, Log: rs.opts.Log,
+		Parts: rs.OwnedRepairRanges, Last: rs.lastRepair, Trusted: rs.opts.Clock.Trusted, Log: rs.opts.Log,
+		Ready: func(p autorepair.Part) bool { return rs.obstacle(p) == "" },
 		Repair: func(ctx context.Context, p autorepair.Part, late bool, done func(error)) {
 			rs.opts.Life.Go(func() {
 				err := rs.RepairPart(ctx, p, late)
 				l.Post(func() { done(err) })
 			})
 		},
-	}, rs.LastRepairs(), paused)}
+	}, paused)}
 	rs.schedule.Store(s)
 	go l.Run()
 	l.Post(s.Start)
@@ -77,10 +79,10 @@ func (rs *Service) OpenSchedule() error {
 }
 
 // OwnedRepairRanges returns the ranges that this node must repair, each with its repair interval. Each range is repaired by its first
-// replica. During a move the result is empty, because two nodes could then both regard themselves as the first replica.
+// replica.
 func (rs *Service) OwnedRepairRanges() map[autorepair.Part]time.Duration {
-	s, m := rs.opts.Cluster.State(), rs.opts.Meta.State()
-	if !m.AtRest() || s.Topology.Size() < 2 {
+	s := rs.opts.Cluster.State()
+	if s.Topology.Size() < 2 {
 		return nil
 	}
 	out := map[autorepair.Part]time.Duration{}
@@ -112,26 +114,43 @@ func tablesOfPart(s *schema.Snapshot, p autorepair.Part) []*schema.Table {
 	return slices.DeleteFunc(localdata.TablesOf(s, p.Keyspace), func(t *schema.Table) bool { return graceOf(t) != p.Grace })
 }
 
-// LastRepairs returns the time of the last repair for each range that this node is responsible for. If the tables of a range were repaired
-// at different times, the earliest time counts. The times are on the monotonic clock.
+// LastRepairs returns the time of the last repair for each range that this node is responsible for.
 func (rs *Service) LastRepairs() map[autorepair.Part]time.Time {
 	out := map[autorepair.Part]time.Time{}
 	for p := range rs.OwnedRepairRanges() {
-		for i, t := range tablesOfPart(rs.opts.Cluster.Schema(), p) {
-			if at := rs.opts.Events.RepairedAt(t.ID, token.Union(rs.opts.Partitioner, p.Range)); i == 0 || at.Before(out[p]) {
-				out[p] = at
-			}
-		}
-		if !out[p].IsZero() {
-			out[p] = rs.monotonic(out[p])
-		}
+		out[p] = rs.lastRepair(p)
 	}
 	return out
 }
 
-func (rs *Service) partReady(p autorepair.Part) bool {
-	x := rs.opts.Cluster.State().Placements.Of(p.Keyspace)
-	return x != nil && !slices.ContainsFunc(x.Replicas(p.Range.End), func(r *ring.Node) bool { return !rs.opts.Cluster.Alive(r) })
+// lastRepair returns a time on the monotonic clock. If the tables of a range were repaired at different times, the earliest time counts.
+func (rs *Service) lastRepair(p autorepair.Part) (last time.Time) {
+	for i, t := range tablesOfPart(rs.opts.Cluster.Schema(), p) {
+		if at := rs.opts.Events.RepairedAt(t.ID, token.Union(rs.opts.Partitioner, p.Range)); i == 0 || at.Before(last) {
+			last = at
+		}
+	}
+	if last.IsZero() {
+		return last
+	}
+	return rs.monotonic(last)
+}
+
+// obstacle returns the reason why a range cannot be repaired now, or "".
+func (rs *Service) obstacle(p autorepair.Part) string {
+	x, by := rs.opts.Cluster.State().Placements.Of(p.Keyspace), rs.opts.Partitioner
+	if x == nil {
+		return "the keyspace was dropped"
+	}
+	for _, n := range x.Replicas(p.Range.End) {
+		if !rs.opts.Cluster.Alive(n) {
+			return fmt.Sprintf("node %v is down", n.Internode)
+		}
+	}
+	if ring.Differ(by, x, x.Other(), token.Union(by, p.Range)) {
+		return "the replicas are changing"
+	}
+	return ""
 }
 
 // RepairPart repairs one unit of the repair schedule, which is some tables of one keyspace in one token range.
@@ -225,7 +244,7 @@ func (rs *Service) RepairSchedule(ctx context.Context) (admin.RepairSchedule, er
 		for _, x := range s.States() {
 			r := admin.ScheduledRepair{
 				Keyspace: x.Keyspace, Start: rs.opts.Partitioner.Format(x.Range.Start), End: rs.opts.Partitioner.Format(x.Range.End),
-				Every: int64(x.Every / time.Second), Due: x.Due.UnixMilli(), Running: x.Running, Failure: x.Failure,
+				Every: int64(x.Every / time.Second), Due: x.Due.UnixMilli(), Running: x.Running, Failure: x.Failure, Obstacle: rs.obstacle(x.Part),
 			}
 			if !x.Last.IsZero() {
 				r.Last = x.Last.UnixMilli()

@@ -45,8 +45,8 @@ type repairCommand struct {
 	since map[schema.UUID]int64
 	// backdated lists, for the tables in the map "since", the single tokens at which older data are compared too.
 	backdated map[schema.UUID][]coordinator.Part
-	// allData is true if a replica cannot vouch for its repaired SSTables, so that even an incremental repair must compare them.
-	allData bool
+	// allData marks the tables whose repaired SSTables a replica cannot vouch for, so that even an incremental repair must compare them.
+	allData map[schema.UUID]bool
 }
 
 // begin runs the command and reports its result.
@@ -114,7 +114,7 @@ func (c *repairCommand) only() request.RepairState {
 	switch {
 	case c.o.Validate:
 		return request.Repaired
-	case c.o.Full, c.allData:
+	case c.o.Full:
 		return request.AllData
 	}
 	return request.Unrepaired

@@ -2,6 +2,7 @@ package repair
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"time"
@@ -30,7 +31,7 @@ func (rt *Retention) Pin(t *schema.Table, from int64) (arrived func(), err error
 	if len(shared) == 0 || slices.Contains(unscheduled, t.Keyspace) {
 		return func() {}, nil
 	}
-	return rt.pins.Add(t.ID, from, shared)
+	return rt.ledger.Pins.Add(t.ID, from, shared)
 }
 
 // Delayed implements storage.Hooks.Delayed. The ledger allows for a short delay by itself. A tombstone that is past gc_grace_seconds can
@@ -58,7 +59,7 @@ func (rt *Retention) distrust(tables ...*schema.Table) error {
 func (rt *Retention) NoteRestored(events *tableevents.Log, tables []*schema.Table) error {
 	err := rt.distrust(tables...)
 	for _, t := range tables {
-		if rt.pins.Limit(t.ID) == autorepair.Everything {
+		if rt.ledger.Pins.Limit(t.ID) == autorepair.Everything {
 			err = errors.Join(err, events.NoteRestored(t.ID))
 		}
 	}
@@ -78,7 +79,7 @@ func (rs *Service) Load() error {
 	if err := rs.opts.Events.Load(rs.opts.Life); err != nil {
 		return err
 	}
-	rs.opts.Retention.pins.Load(rs.opts.Events.Pins())
+	rs.opts.Retention.ledger.Pins.Load(rs.opts.Events.Pins())
 	// An older version records its imports, but pins nothing.
 	records := rs.opts.Events.Records()
 	for id := range records[tableevents.Imported].Keys() {
@@ -90,28 +91,30 @@ func (rs *Service) Load() error {
 	return rs.loadRepaired()
 }
 
-// openRepair prepares this replica for a repair that has not read anything yet. It reports whether the repair must compare all data, even
-// if it is incremental.
-func (rs *Service) openRepair(note *Note) (allData bool) {
+// openRepair prepares this replica for a repair that has not read anything yet. It returns the tables in which the repair must compare all
+// data, even if it is incremental.
+func (rs *Service) openRepair(note *Note) (allData []schema.UUID) {
 	// This check only starts the recovery early. The same check at the end of the repair decides whether the repair counts.
 	_ = rs.opts.Engine.CheckFiles(note.Tables...)
 	for _, id := range note.Tables {
-		allData = rs.opts.Retention.pins.Begin(id, note.ID) || rs.mayHavePurgedEarly(id) || allData
+		if rs.opts.Retention.ledger.Pins.Begin(id, note.ID) || rs.mayHavePurgedEarly(id, token.Union(rs.opts.Partitioner, note.Ranges...)) {
+			allData = append(allData, id)
+		}
 	}
 	return allData
 }
 
 // mayHavePurgedEarly reports whether a table may have purged a tombstone that no repair has seen. The deleted row may then be among the
 // repaired data of another replica, which an incremental repair would not compare.
-func (rs *Service) mayHavePurgedEarly(id schema.UUID) bool {
+func (rs *Service) mayHavePurgedEarly(id schema.UUID, ranges token.Ranges) bool {
 	t := rs.opts.Cluster.Schema().ByID.At(id)
 	if t == nil {
 		return false
 	}
 	// A table that waits for repairs is checked too, because the node may have run with "tombstone_gc: timeout" until lately.
-	unseen := rs.opts.Events.RepairedAt(id, rs.opts.Retention.Shared(t)).Add(-autorepair.Slack(t)).Unix()
+	unseen := rs.opts.Events.RepairedAt(id, ranges).Add(-autorepair.Slack(t)).Unix()
 	if rs.opts.Retention.ledger.ByTime(t) {
-		unseen = min(unseen, rs.opts.Retention.pins.Limit(id))
+		unseen = min(unseen, rs.opts.Retention.ledger.Pins.Limit(id))
 	}
 	return unseen <= rs.opts.Clock.Trusted().Unix()-int64(t.Options.GCGraceSeconds)
 }
@@ -126,8 +129,19 @@ func (rt *Retention) FollowGrace(old, next *schema.Snapshot) {
 	}
 }
 
-// open announces an operator's repair to the replicas, and finds out whether it must compare all data.
+// open announces an operator's repair to the replicas, and finds out in which tables it must compare all data.
 func (c *repairCommand) open(ctx context.Context, sessions []*repairSession) {
 	replies, err := c.ask(ctx, sessions, opening)
-	c.allData = err != nil || slices.ContainsFunc(replies, func(b []byte) bool { return string(b) == "true" })
+	all := err != nil || slices.ContainsFunc(replies, func(b []byte) bool { return string(b) == "true" })
+	c.allData = map[schema.UUID]bool{}
+	for _, t := range c.tables {
+		c.allData[t.ID] = all
+	}
+	for _, b := range replies {
+		var tables []schema.UUID
+		_ = json.Unmarshal(b, &tables) // an older version sends no list
+		for _, id := range tables {
+			c.allData[id] = true
+		}
+	}
 }

@@ -58,6 +58,9 @@ type Note struct {
 	Took time.Duration `json:"took,omitempty"`
 	// Changed lists the tables in which a scheduled repair has compared only the recent changes.
 	Changed []schema.UUID `json:"changed,omitempty"`
+	// ByTable says that the coordinator understands a list of tables as the answer to the state "opening". Older versions expect, and
+	// send, only whether that list has any table.
+	ByTable bool `json:"by_table,omitempty"`
 
 	// The field "prepared" is the time at which this replica flushed its memtables for an incremental repair. It comes from the replica's
 	// monotonic clock.
@@ -83,7 +86,11 @@ func (rs *Service) ServeRepairNote(q *messaging.Request, reply func([]byte, erro
 			case beginning:
 				reply(rs.beginRound(rs.opts.Life, note))
 			case opening:
-				reply(json.Marshal(rs.openRepair(note)))
+				if tables := rs.openRepair(note); note.ByTable {
+					reply(json.Marshal(tables))
+				} else {
+					reply(json.Marshal(len(tables) > 0))
+				}
 			default:
 				reply(nil, rs.TakeRepairNote(rs.opts.Life, note))
 			}
@@ -128,7 +135,7 @@ func (rs *Service) TakeRepairNote(ctx context.Context, note *Note) (err error) {
 			return err
 		}
 		rs.opts.Retention.ledger.Record(id, done)
-		err = errors.Join(err, rs.opts.Retention.pins.Finish(id, note.ID, ranges, rs.opts.Retention.Shared(t)))
+		err = errors.Join(err, rs.opts.Retention.ledger.Pins.Finish(id, note.ID, ranges, rs.opts.Retention.Shared(t)))
 		full := note.Begun
 		if slices.Contains(note.Changed, id) {
 			full = time.Time{}
@@ -271,7 +278,7 @@ func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, s
 // This method sends the state of the repair to the replicas of the given sessions, and returns their replies in any order. It skips each
 // session in which only some of the replicas take part.
 func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, state int32) (replies [][]byte, err error) {
-	note := Note{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started), Changed: slices.Collect(maps.Keys(c.since))}
+	note := Note{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started), Changed: slices.Collect(maps.Keys(c.since)), ByTable: true}
 	note.Tables = sliceutil.Append(note.Tables, c.tables, func(t *schema.Table) schema.UUID { return t.ID })
 	ranges, hosts := map[netip.AddrPort][]token.Range{}, map[netip.AddrPort]schema.UUID{}
 	for _, s := range sessions {
@@ -308,22 +315,27 @@ func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, stat
 	return replies, err
 }
 
-// conclude reports the outcome of the repair to the replicas. The parameter "before" is an earlier state of the cluster. If data have
-// moved between nodes since that state, the repair counts as failed. A new replica may then have copied a range before the range was
-// repaired. The parameter "failure" is the error of the comparison, and the result is the error of the whole repair.
+// conclude reports the outcome of the repair to the replicas. The parameter "before" is an earlier state of the cluster. A session does not
+// count if its ranges have moved since that state, because a new replica may have copied a range before the range was repaired. The
+// parameter "failure" is the error of the comparison, and the result is the error of the whole repair.
 func (c *repairCommand) conclude(ctx context.Context, sessions []*repairSession, before *ringview.State, failure error) error {
-	state := abandoned
 	// First, all replicas sync to disk the tombstones that the repair has copied. No replica may purge a tombstone before all replicas
 	// have that tombstone on disk.
 	if failure == nil {
 		failure = c.notify(ctx, sessions, Syncing)
 	}
-	if failure == nil && !c.rs.opts.Cluster.MovedSince(before.Meta) {
-		state = finalized
-	} else if failure == nil && c.run.scheduled {
+	var valid, void []*repairSession
+	for _, s := range sessions {
+		if failure == nil && !c.rs.opts.Cluster.RangesMovedSince(before, c.ks, token.Union(c.rs.opts.Partitioner, s.ranges...)) {
+			valid = append(valid, s)
+		} else {
+			void = append(void, s)
+		}
+	}
+	if failure == nil && void != nil && c.run.scheduled {
 		failure = errors.New("the ring has changed during the repair")
 	}
-	if err := c.notify(ctx, sessions, state); err != nil && ctx.Err() == nil && failure == nil {
+	if err := errors.Join(c.notify(ctx, valid, finalized), c.notify(ctx, void, abandoned)); err != nil && ctx.Err() == nil && failure == nil {
 		c.rs.opts.Log.Warn("A replica has not recorded a repair, so it keeps its tombstones until the next one", slog.Any("reason", err))
 	}
 	return failure

@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"math"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/feed"
@@ -9,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -16,17 +16,16 @@ import (
 type Retention struct {
 	opts   RetentionOptions
 	ledger *autorepair.Ledger
-	pins   autorepair.Pins
 }
 
 // SavePinsIn names the log that makes the pins durable. Call it before the engine gets its hooks.
-func (rt *Retention) SavePinsIn(events *tableevents.Log) { rt.pins.Save = events.SavePins }
+func (rt *Retention) SavePinsIn(events *tableevents.Log) { rt.ledger.Pins.Save = events.SavePins }
 
 // Forget releases the pins and the repair times of dropped tables, unless a table of the schema s has taken over the id.
 func (rt *Retention) Forget(dropped []schema.UUID, s *schema.Snapshot) {
 	for _, id := range dropped {
 		if !s.ByID.Has(id) {
-			rt.pins.Forget(id)
+			rt.ledger.Pins.Forget(id)
 		}
 	}
 	if len(dropped) > 0 {
@@ -43,17 +42,15 @@ func (rt *Retention) newLedger() *autorepair.Ledger {
 }
 
 // PurgeLimit implements compaction.Options.PurgeLimit. Besides repairs, it considers migrations, owed rows and change feeds.
-func (rt *Retention) PurgeLimit(t *schema.Table) (from int64, shared bool) {
-	from, shared = rt.ledger.PurgeLimit(t, rt.opts.Cluster.State().Placements.Of(t.Keyspace))
-	if from != math.MaxInt64 { // the table's tombstones wait for repairs
-		from = min(from, rt.pins.Limit(t.ID))
-	}
+func (rt *Retention) PurgeLimit(t *schema.Table) compaction.Limit {
+	l := rt.ledger.PurgeLimit(t, rt.opts.Cluster.State().Placements.Of(t.Keyspace))
 	if m := &rt.opts.Cluster.Metadata().Migration; m.Moves(t.Keyspace) && m.Phase != metadata.Mirroring {
 		// No tombstone is purged during a migration. The rows that a tombstone hides may still arrive from the origin cluster.
-		from = 0
+		l.From = 0
 	}
 	if rt.opts.Cluster.Metadata().KeepsTombstones(t.Keyspace) {
-		from = 0
+		l.From = 0
 	}
-	return max(feed.PurgeLimit(rt.opts.Cluster.Metadata(), rt.opts.Self.ID, t, from), row.LongAgo+1), shared
+	l.From = max(feed.PurgeLimit(rt.opts.Cluster.Metadata(), rt.opts.Self.ID, t, l.From), row.LongAgo+1)
+	return l
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/request"
 )
 
 // maxSweepParts roughly limits the number of parts in one coordinator.Sweep. A part is one token range of one table. The limit is needed
@@ -95,7 +96,26 @@ func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, ta
 	if c.o.PaxosOnly {
 		return c.finishRounds(ctx, what, jobOf)
 	}
-	return c.rs.opts.Coordinator.Sweep(ctx, what)
+	if what.Only != request.Unrepaired {
+		return c.rs.opts.Coordinator.Sweep(ctx, what)
+	}
+	if err := c.sweepIncrement(ctx, *what, request.AllData); err != nil {
+		return err
+	}
+	return c.sweepIncrement(ctx, *what, request.Unrepaired)
+}
+
+// sweepIncrement runs those parts of an incremental repair that must compare the given kind of data.
+func (c *repairCommand) sweepIncrement(ctx context.Context, whole coordinator.Sweep, only request.RepairState) error {
+	var places []int
+	some := whole
+	some.Only, some.Parts, some.Ended = only, nil, func(part int) { whole.Ended(places[part]) }
+	for i, p := range whole.Parts {
+		if c.allData[p.Table.ID] == (only == request.AllData) {
+			some.Parts, places = append(some.Parts, p), append(places, i)
+		}
+	}
+	return c.rs.opts.Coordinator.Sweep(ctx, &some)
 }
 
 // newSweep returns a coordinator.Sweep that has the command's options, but no tables or ranges to compare yet.

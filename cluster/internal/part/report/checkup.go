@@ -30,7 +30,10 @@ func (in *Inspector) Checkup(ctx context.Context) admin.Checkup {
 		c.Nodes = append(c.Nodes, n)
 	}
 	s := rep.opts.Cluster.State()
-	c.Moving, c.Owed = !s.Meta.AtRest(), rep.opts.Debts.Describe()
+	c.Owed = rep.opts.Debts.Describe()
+	if rep.opts.Cluster.HasPeers() && !rep.opts.Suspects.Suspect(rep.opts.Self) { // the goroutine of the metadata log may wait for the disk
+		c.Voters = rep.opts.Meta.Voters()
+	}
 	for name := range s.Snapshot.Keyspaces.Keys() {
 		if p := s.Placements.Of(name); p != nil && p.Strategy.Kind != ring.Local && (!schema.IsSystem(name) || name == checkup.RolesKeyspace) {
 			c.Keyspaces[name] = p

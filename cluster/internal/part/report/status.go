@@ -23,7 +23,7 @@ func (rep *Reporter) Status(keyspace string) (admin.Status, error) {
 			out.Note = "Non-system keyspaces don't have the same replication settings, effective ownership information is meaningless"
 		}
 	}
-	out.Owed = rep.opts.Debts.Describe()
+	out.Owed, out.Changes = rep.opts.Debts.Describe(), rep.opts.Members.Changes()
 	var shares map[*ring.Node]float64
 	if p := s.Placements.Of(keyspace); p != nil && p.Strategy.Kind == ring.Local {
 		out.Note = "Ownership values for keyspaces with LocalStrategy are meaningless"

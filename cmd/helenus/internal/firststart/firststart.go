@@ -141,7 +141,8 @@ func (s *Start) runOwnFiles(ctx context.Context) error {
 		return err
 	}
 	defer batch.Close()
-	batch.Repeats, batch.Before = s.mark.interrupted, s.mark.before
+	batch.Repeats = s.mark.interrupted
+	batch.Before = s.mark.before
 	if err := s.mark.note(s.mark.progress); err != nil {
 		return err
 	}

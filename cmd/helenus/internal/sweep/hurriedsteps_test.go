@@ -32,6 +32,8 @@ var hurriedSteps = []hurriedStep{
 	{"undo a change of the replication", 8, (*operator).undoReplication},
 	{"join", 2, func(o *operator) bool { return o.join(true) }},
 	{"join without data", 3, func(o *operator) bool { return o.join(false) }},
+	{"several join together", 3, (*operator).joinTogether},
+	{"several leave together", 3, (*operator).leaveTogether},
 	{"cancel a join", 1, (*operator).cancelJoin},
 	{"cancel a decommission", 1, (*operator).cancelDecommission},
 	{"decommission", 2, func(o *operator) bool { return o.decommission() }},
@@ -138,6 +140,41 @@ func (o *operator) beginJoin(withData bool) *machine {
 func (o *operator) join(withData bool) bool {
 	m := o.beginJoin(withData)
 	return m != nil && o.awaitStart(m, o.glance())
+}
+
+// joinTogether starts two nodes in one data center. One of them, or a source, may die while they copy.
+func (o *operator) joinTogether() bool {
+	first := o.beginJoin(true)
+	if first == nil {
+		return false
+	}
+	second := o.newMember(first.cfg.DC)
+	o.boot(second)
+	if !o.waitFor(attention/3, func() bool { return strings.Contains(o.status, "Bootstrap of 2 nodes") }) {
+		return false
+	}
+	o.runClients(o.anyOf(serves))
+	time.Sleep(time.Duration(o.rand.IntN(2000)) * time.Millisecond)
+	switch o.rand.IntN(3) {
+	case 0:
+		o.takeDown(oneOf(o.rand, first, second))
+	case 1:
+		o.loseNode()
+	}
+	o.awaitStart(first, o.glance())
+	return true
+}
+
+// leaveTogether decommissions two nodes of one data center.
+func (o *operator) leaveTogether() bool {
+	first := o.anyOf(serves)
+	second := o.anyOf(func(m *machine) bool { return serves(m) && m != first && m.cfg.DC == first.cfg.DC })
+	if second == nil || len(o.all(serves)) < 5 {
+		return false
+	}
+	o.command(first, first, time.Millisecond, "decommission")
+	o.command(second, second, time.Millisecond, "decommission")
+	return o.waitFor(attention/3, func() bool { return strings.Contains(o.status, "Unbootstrap of 2 nodes") })
 }
 
 func (o *operator) cancelJoin() bool {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
@@ -64,6 +65,8 @@ type node struct {
 	wrap func(vfs.FS) vfs.FS
 	// awaitsCallers makes an empty seed wait for the calls of an existing cluster before it founds one, as helenus start does.
 	awaitsCallers bool
+	// usualAdmin puts the admin endpoint at the node's own address and the default port, where helenus backup looks for it.
+	usualAdmin bool
 
 	// The rest belongs to one run. run is nil while the node is down.
 	run    *localring.Process
@@ -215,6 +218,9 @@ func (n *node) launch(ctx context.Context, run *localring.Process) error {
 	options := &instance.Options{
 		NewCluster: !n.awaitsCallers, AdminGiven: true, FailWrites: n.failWrites, FS: &vfs.Faulty{FS: n.disk, Hook: n.before}, Disk: n.wrap,
 		Listen: func(address string) (net.Listener, error) { return n.listen(run, address) },
+	}
+	if n.usualAdmin {
+		options.AdminAddress, options.AdminPort = n.cfg.ListenAddress, admin.DefaultPort
 	}
 	if err := run.Launch(ctx, n.cfg, options, &budget, slog.NewTextHandler(&n.log, nil)); err != nil {
 		return fmt.Errorf("%s: %w", n, err)
