@@ -13,12 +13,16 @@ import (
 func (c *Clock) Offset(peer schema.UUID) (ahead time.Duration, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	r, now := c.lookLocked()
+	return c.offsetLocked(peer, r.wall, now)
+}
+
+func (c *Clock) offsetLocked(peer schema.UUID, wall int64, now time.Time) (ahead time.Duration, known bool) {
 	s, known := c.peers[peer]
 	if !known {
 		return 0, false
 	}
-	r, now := c.lookLocked()
-	d := s.wall + c.uptimeLocked(now) - r.wall
+	d := s.wall + c.uptimeLocked(now) - wall
 	return time.Duration(d-min(max(d, -s.blur), s.blur)) * time.Microsecond, true
 }
 
@@ -49,8 +53,11 @@ func (c *Clock) Warnings(peers []Peer) (all []Warning) {
 	if w := c.OwnWarning(); w.Text != "" {
 		all = append(all, w)
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	r, now := c.lookLocked() // only once, because a look visits all peers
 	for _, p := range peers {
-		if d, _ := c.Offset(p.ID); p.Up && !near(d.Microseconds(), 0) {
+		if d, _ := c.offsetLocked(p.ID, r.wall, now); p.Up && !near(d.Microseconds(), 0) {
 			all = append(all, Warning{p.ID.String(), fmt.Sprintf("The clock of node %v is %s this node's.", p.Address, inWords(d.Microseconds()))})
 		}
 	}

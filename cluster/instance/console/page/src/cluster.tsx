@@ -16,7 +16,10 @@ interface Stream { operation: string; peer: string; sending: boolean; bytes: num
 
 interface Migration { phase: string; done: number; seconds_left: number; rows: number; open_keys: number; mended: number }
 
+interface RingChange { operation: string; keyspace?: string; nodes: number; queued: number; done: number; seconds_left: number }
+
 interface Cluster {
+  changes?: RingChange[];
   migration?: Migration;
   feeds?: Feed[];
   nodes: Member[];
@@ -94,6 +97,17 @@ function LiveMigration({ of }: { of: Migration }): VNode {
   );
 }
 
+function RingChanges({ of }: { of: RingChange[] }): VNode {
+  return (
+    <Card title="Changes of the ring" same="nodetool status">
+      {of.map((c) => (
+        <Progress label={`${c.operation} of ${c.keyspace ?? count(c.nodes, "node")}${c.queued > 0 ? `, and then of ${number(c.queued)} more` : ""}`}
+          done={c.done} total={1} detail={c.seconds_left > 0 ? `about ${duration(c.seconds_left)} left` : ""} />
+      ))}
+    </Card>
+  );
+}
+
 const replicated = (cluster: Cluster): string[] => sorted(cluster.keyspaces.filter((k) => k.class !== "LocalStrategy").map((k) => k.keyspace));
 
 /** readCluster gives the ownership of the first keyspace of users if the keyspaces differ in it, or if the chosen one is gone. */
@@ -125,6 +139,7 @@ export function ClusterView({ vitals }: { vitals: NodeVitals[] }): VNode {
     <div class="stack">
       <Problem text={error} />
       {cluster.waits && <Card title="Waits" same="nodetool status">{cluster.waits.map((w) => <Warning text={w} />)}</Card>}
+      {cluster.changes && <RingChanges of={cluster.changes} />}
       {cluster.migration && <LiveMigration of={cluster.migration} />}
       {cluster.feeds && <Feeds of={cluster.feeds} />}
       {cluster.clocks && <Card title="Clocks" same="nodetool status">{cluster.clocks.map((w) => <Warning text={w} />)}</Card>}

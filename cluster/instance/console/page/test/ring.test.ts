@@ -236,6 +236,7 @@ test("the cluster follows a node that joins while another is killed", async () =
   site.start(4, settings);
   await sameRing("UN UN UN UJ");
   await card(page, "Moves").getByRole("progressbar", { name: `to ${site.host(4)}` }).first().waitFor();
+  await card(page, "Changes of the ring").getByRole("progressbar", { name: "Bootstrap of 1 node" }).waitFor();
   assert.match(await site.nodetool(1, "netstats"), /Bootstrap/);
 
   await site.kill(3);
