@@ -41,10 +41,12 @@ type month struct {
 	down, joiner *machine
 	store        *memoryStore
 	jointMoves   string
+	// joined holds the time of each join by the node's address. A new node keeps all tombstones until its first repair.
+	joined map[string]time.Time
 }
 
 func newMonth(t *testing.T, nodes int, jointMoves string) *month {
-	m := &month{operator: newOperator(t, 1, tally{}), store: &memoryStore{}, jointMoves: jointMoves}
+	m := &month{operator: newOperator(t, 1, tally{}), store: &memoryStore{}, jointMoves: jointMoves, joined: map[string]time.Time{}}
 	m.template = template{tokens: 4, autoRepair: true}
 	m.found(nodes)
 	return m
@@ -116,10 +118,9 @@ func (m *month) found(nodes int) {
 	m.wait(monthDay / 2)
 }
 
-// failNext ends an outage, and begins the next one in the other data center. The running join may need that node, so it ends first.
+// failNext ends an outage, and begins the next one in the other data center. No join runs at that moment, because it might need that node.
 func (m *month) failNext() {
 	if m.down != nil {
-		<-m.joiner.starting.done
 		m.must(m.down.start())
 	}
 	m.down = m.machines[3+m.today/outageDays]
@@ -140,6 +141,7 @@ func (m *month) keepJoining() {
 			return
 		}
 		m.counts["joins"]++
+		m.joined[m.joiner.cfg.ListenAddress] = time.Now()
 	}
 	m.joiner = m.add(datacenters[m.today/outageDays%2])
 }
@@ -196,6 +198,7 @@ func (m *month) checkRepairs() {
 // checkPurge compacts all nodes, and searches their SSTables for old tombstones. Those that the node that is down has missed must be left,
 // and no others of that time.
 func (m *month) checkPurge() {
+	<-m.joiner.starting.done // a stream keeps the files that a compaction has replaced
 	var compactions errgroup.Group
 	for _, x := range m.all(serves) {
 		compactions.Go(func() error {
@@ -211,16 +214,17 @@ func (m *month) checkPurge() {
 			holders[s.number] = append(holders[s.number], x.cfg.ListenAddress)
 		}
 	}
+	isNew := func(host string) bool { return time.Since(m.joined[host]) < repairDays*monthDay }
 	outage := m.today / outageDays * outageDays
 	for i := 1; i < (m.today-graceDays-1)*rowsPerDay; i += 2 {
 		out, err := m.machines[0].nodetool("getendpoints", "k", "t", marker(keyMark, i))
 		m.must(err)
 		replicas := strings.Fields(out)
-		kept := sliceutil.Count(replicas, func(host string) bool { return slices.Contains(holders[i], host) })
+		keepers := sliceutil.Filter(replicas, func(host string) bool { return slices.Contains(holders[i], host) })
 		switch missed := slices.Contains(replicas, m.down.cfg.ListenAddress); {
-		case !missed && kept == 0:
+		case !missed && sliceutil.All(keepers, isNew):
 			m.counts["tombstones purged"]++
-		case missed && kept >= 4:
+		case missed && len(keepers) >= 4:
 			m.counts["tombstones kept"]++
 		case !missed || i >= outage*rowsPerDay:
 			m.t.Errorf("day %d: row %d belongs to %v, and %v have its tombstone", m.today+1, i, replicas, holders[i])
