@@ -14,6 +14,8 @@ BIN       := bin/helenus
 PAGE      := cluster/instance/console/page
 RELEASE   ?= bin/release
 KUBE      ?= .cache/kube/bin
+
+IMAGEBUILD ?= docker build
 GRADLE    ?= .cache/gradle/bin
 
 # The tests of upgrades start from these two builds of version 0.1.0, which have no tags. OLDER supports the data formats up to 5.
@@ -355,12 +357,18 @@ wide: ## a partition of 5 M rows and 2 GiB written, read both ways, compacted: h
 	cd integration && $(GO) run ./wide $(BENCHFLAGS)
 
 ##@ Releases and Kubernetes
-.PHONY: release release-test chart kubernetes
+.PHONY: image release release-test chart kubernetes
+
+image: VERSION = $(shell sed -n 's/^const version = "\(.*\)"/\1/p' cmd/helenus/version.go)
+image: ## the three container images, and nothing else (needs only Docker, or another builder in IMAGEBUILD)
+	$(IMAGEBUILD) -t helenus:$(VERSION) .
+	$(IMAGEBUILD) -t helenus:$(VERSION)-cassandra --target cassandra .
+	$(IMAGEBUILD) -t helenus:$(VERSION)-bitnami --target bitnami .
 
 release: ## archives, deb, rpm, container images, the Helm chart, wheels, npm packages and jars in RELEASE (bin/release), of TARGETS="linux/amd64 .." or of all systems (images need Debian's apt-get, or RELEASE_DEBS; jars need Java and Maven)
 	cd packaging && $(GO) run . $(abspath $(RELEASE)) $(TARGETS)
 
-release-test: $(GRADLE)/gradle ## install the deb, the rpm, the archive, the image, the wheel, the npm package, the jars and the module as users do, embed its packages, talk to each by cqlsh, and replay what tools do with the image (needs Linux, root, dpkg, rpm, ip, Python 3, Node.js, Java, Maven, micromamba or Gradle in GRADLE, and make release)
+release-test: $(GRADLE)/gradle ## install the deb, the rpm, the archive, the image, the wheel, the npm package, the jars and the module as users do, embed its packages, talk to each by cqlsh, and replay what tools do with the image (needs Linux, root, dpkg, rpm, buildah, debootstrap, ip, Python 3, Node.js, Java, Maven, micromamba or Gradle in GRADLE, and make release)
 	cd packaging && $(GO) vet ./... && $(GO) test -count=1 . ./internal/... && $(GO) run ./check $(abspath $(RELEASE))
 	PATH="$(abspath $(GRADLE)):$$PATH" packaging/projects/run.sh $(RELEASE) whole python uv git node pnpm yarn java gradle spring
 
