@@ -149,7 +149,9 @@ func (d *doubling) report(took time.Duration, before []float64) error {
 		}
 	}
 	after := d.stored()
-	sum := func(sizes []float64) float64 { return float64(sliceutil.Sum(sizes, func(x float64) int64 { return int64(x) })) }
+	sum := func(sizes []float64) float64 {
+		return float64(sliceutil.Sum(sizes, func(x float64) int64 { return int64(x) }))
+	}
 	fmt.Printf("%s: %.1f s; %d of %d requests failed; streamed %.2fx what the new nodes hold; an old node's data were rewritten up to %.2f times; "+
 		"the fullest node holds %.2fx the mean\n", filepath.Base(d.Program), took.Seconds(), len(d.failures), d.requests,
 		1+dropped/sum(after[doubledFrom:]), passes, slices.Max(after)*float64(len(after))/sum(after))

@@ -225,6 +225,7 @@ var unmeasured = map[string]string{
 	"publishChanges archiver.Run start.go": "they follow the commit log",
 	"health.go":                            "it follows the number of nodes",
 	"saver.Run":                            "it follows the size of the caches",
+	"joint.go widenWhenPossible ExplainChange": "they read only the metadata and the list of recent statements",
 	"compatibility.go leaveWhenRemoved RenewHeartbeat LogWaits WarnWhileUnreached node_peers.go node_engine.go node_parts.go": "they read no table",
 	"transactions.go tick keepPaxosSmall":        "they read only the state of transactions and of Paxos",
 	"outlastOlderPeers":                          "it asks each peer for its version, and reads no rows",

@@ -22,7 +22,7 @@ func TestGrowth(t *testing.T) {
 	t.Parallel()
 	for setting, progress := range map[string]string{"auto": "2 nodes", "never": "1 node, and then of 1 more,"} {
 		harness.Bubble(t, func(t *testing.T) {
-			m := newMonth(t, 6, setting)
+			m := newMonth(t, 6, setting, "1KiB/s")
 			joiners := []*machine{m.add(datacenters[0]), m.add(datacenters[0])}
 			line := regexp.MustCompile(`Progress: Bootstrap of ` + progress + ` is \d+% done. About \w+ are left`)
 			if !m.waitFor(time.Minute, func() bool { return line.MatchString(m.status) }) {

@@ -40,13 +40,14 @@ type month struct {
 	today        int
 	down, joiner *machine
 	store        *memoryStore
-	jointMoves   string
+	// jointMoves and streamRate are settings of all nodes.
+	jointMoves, streamRate string
 	// joined holds the time of each join by the node's address. A new node keeps all tombstones until its first repair.
 	joined map[string]time.Time
 }
 
-func newMonth(t *testing.T, nodes int, jointMoves string) *month {
-	m := &month{operator: newOperator(t, 1, tally{}), store: &memoryStore{}, jointMoves: jointMoves, joined: map[string]time.Time{}}
+func newMonth(t *testing.T, nodes int, jointMoves, streamRate string) *month {
+	m := &month{operator: newOperator(t, 1, tally{}), store: &memoryStore{}, jointMoves: jointMoves, streamRate: streamRate, joined: map[string]time.Time{}}
 	m.template = template{tokens: 4, autoRepair: true}
 	m.found(nodes)
 	return m
@@ -57,7 +58,7 @@ func newMonth(t *testing.T, nodes int, jointMoves string) *month {
 func TestMonth(t *testing.T) {
 	harness.Tier3(t)
 	harness.Bubble(t, func(t *testing.T) {
-		m := newMonth(t, harness.Count(t, "MONTH_NODES", 16), "always")
+		m := newMonth(t, harness.Count(t, "MONTH_NODES", 16), "always", "4KiB/s")
 		for begun := time.Now(); m.today < harness.Count(t, "MONTH_DAYS", outageDays); m.today++ {
 			if m.today%outageDays == 0 {
 				m.failNext()
@@ -84,7 +85,7 @@ func TestMonth(t *testing.T) {
 func (m *month) add(dc string) *machine {
 	x := m.newMachine(dc, m.newAddress())
 	for name, value := range map[string]string{
-		"stream_throughput_outbound": "4KiB/s", "entire_sstable_stream_throughput_outbound": "4KiB/s", "joint_moves": m.jointMoves,
+		"stream_throughput_outbound": m.streamRate, "entire_sstable_stream_throughput_outbound": m.streamRate, "joint_moves": m.jointMoves,
 	} {
 		_, err := x.cfg.Set("the test", name, value)
 		m.must(err)

@@ -38,7 +38,7 @@ func findScripts(value string) ([]script, error) {
 	case err != nil && inJar:
 		return readJar(jar, path.Clean(resource))
 	case err != nil || !info.IsDir():
-		return []script{{name: full, isFile: true}}, nil
+		return []script{{name: full, isFile: true}}, nil //nolint:nilerr // running the file reports why it cannot be read
 	}
 	names, err := migrations(os.DirFS(full), ".")
 	if err != nil {
