@@ -178,7 +178,7 @@ export function cells(within: Locator): Promise<string[][]> {
 }
 
 export function show(page: Page, view: string): Promise<void> {
-  return page.getByRole("link", { name: view }).click();
+  return page.locator("header nav").getByRole("link", { name: view }).click();
 }
 
 /** marked returns the part of the editor's text that has a mark. */
