@@ -59,6 +59,7 @@ func (t *trouble) run() {
 			}
 		}
 		t.load.burst(5)
+		t.letNotice()
 	}
 	t.load.hold(func() {
 		if t.disk == faults.Full && len(t.victims) == 1 && len(t.in(firstDC)) >= 3 && t.copies[firstDC] == 3 {

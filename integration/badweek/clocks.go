@@ -54,9 +54,11 @@ func (w *week) setClocks(nodes []*node, ahead time.Duration, reboot bool) {
 		w.setClock(n, ahead)
 	}
 	if reboot {
+		hideClocks(nodes, w.members)
 		w.start(nodes...)
 		w.settle()
 	}
+	w.letNotice()
 }
 
 // foundSkewed starts a cluster whose clocks are wrong from the first start: all alike, or each in its own way.
@@ -67,7 +69,9 @@ func (w *week) foundSkewed() {
 			ahead = pick(w.rand, []time.Duration{0, w.wrongClock()})
 		}
 	}
+	hideClocks(nodes, nodes)
 	w.found(nodes)
+	w.letNotice()
 }
 
 // skew makes clocks wrong until a later step corrects them. If all were right so far, a node's timestamps must not go
@@ -165,6 +169,8 @@ func (w *week) joinSkewed() *node {
 	w.launch(n, seeds(w.anyNode())...)
 	w.ready(n)
 	w.settle()
+	hideClocks([]*node{n}, w.members)
+	w.letNotice()
 	w.chooseLevel()
 	return n
 }

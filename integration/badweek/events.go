@@ -2,13 +2,16 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	past "github.com/helenusdb/helenus/cluster/history"
 	"github.com/helenusdb/helenus/cluster/instance/insight"
 	"github.com/helenusdb/helenus/internal/event"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // This file compares the events in the nodes' histories with the faults that the week has injected.
@@ -16,6 +19,8 @@ import (
 const (
 	// endSlack is how far the end of an event may lie from the end of its fault. A node suspects a link for ten seconds after the last sign.
 	endSlack = 15 * time.Second
+	// noticeTime is how long a wrong clock or a broken disk lasts at least. A node looks at its clock once a second.
+	noticeTime = 2500 * time.Millisecond
 	// longestHold is how long a node may go on to avoid a disk that has stalled again and again.
 	longestHold = 3 * time.Minute
 )
@@ -25,9 +30,9 @@ var faultSubjects = map[string][]string{
 	"outage":       {event.Process},
 	"pause":        {event.Process},
 	"wrong clock":  {event.Clock},
-	"slow disk":    {event.Disk},
-	"full disk":    {event.Writes, event.Flushes, event.Folder, event.MetadataLog, event.Disk},
-	"failing disk": {event.Writes, event.Flushes, event.Folder, event.MetadataLog, event.Disk, event.CommitLog, event.Service},
+	"slow disk":    {event.Files, event.Disk},
+	"full disk":    {event.Files, event.Writes, event.Flushes, event.Folder, event.MetadataLog, event.Disk},
+	"failing disk": {event.Files, event.Writes, event.Flushes, event.Folder, event.MetadataLog, event.Disk, event.CommitLog, event.Service},
 	"sick link":    {event.Health, event.Readiness, event.Process},
 	"damage":       {event.SSTables, event.Indexes, event.Rows, event.Folder, event.CommitLog},
 }
@@ -36,12 +41,49 @@ var faultSubjects = map[string][]string{
 type injury struct {
 	kind, address string
 	began, ended  time.Time
+	// hidden is true if no node can know of the fault: no operation has met the bad disk, or most clocks were wrong at the node's start.
+	hidden bool
+	// shown is true if an event has told of the fault while it lasted, and "restarted" if the process has ended before the fault. The end of
+	// such an event may be missing, because the node could not store it, or has stored it under a wrong time.
+	shown, restarted bool
 }
 
 // injure records the beginning of a fault, unless the node has one of that kind already.
 func (n *node) injure(kind string) {
+	for _, i := range n.injuries {
+		i.restarted = i.restarted || kind == "outage" && i.ended.IsZero()
+	}
 	if !n.old && !n.suffers(kind) {
-		n.injuries = append(n.injuries, &injury{kind: kind, address: n.address, began: time.Now()})
+		n.injuries = append(n.injuries, &injury{kind: kind, address: n.address, began: time.Now(), hidden: isOfDisk(kind)})
+	}
+}
+
+func isOfDisk(kind string) bool { return slices.Contains(faultSubjects[kind], event.Files) }
+
+// feel records whether an operation has met the present fault of the node's disk.
+func (n *node) feel(felt bool) {
+	for _, i := range n.injuries {
+		i.hidden = i.hidden && (!felt || !isOfDisk(i.kind) || !i.ended.IsZero())
+	}
+}
+
+// hideClocks marks the wrong clocks of starting nodes as hidden, unless most of the ring has the right time.
+func hideClocks(starting, ring []*node) {
+	if 2*sliceutil.Count(ring, func(n *node) bool { return n.machine.Clock == 0 }) > len(ring) {
+		return
+	}
+	for _, n := range starting {
+		for _, i := range n.injuries {
+			i.hidden = i.hidden || i.kind == "wrong clock" && i.ended.IsZero()
+		}
+	}
+}
+
+// letNotice gives the nodes the time to notice the faults that last, and looks at their events.
+func (w *week) letNotice() {
+	if w.events {
+		time.Sleep(noticeTime)
+		w.matchEvents()
 	}
 }
 
@@ -70,9 +112,14 @@ type toldEvent struct {
 	by *node
 }
 
+// names reports whether the event has the node and a subject of a fault.
+func (e *toldEvent) names(n *node, i *injury) bool {
+	return (e.Peer == i.address || e.Peer == "" && e.by == n) && slices.Contains(faultSubjects[i.kind], e.Subject)
+}
+
 // tellsOf reports whether the event names the node of a fault that has ended, and has ended with that fault.
 func (e *toldEvent) tellsOf(n *node, i *injury) bool {
-	if e.Peer != i.address && (e.Peer != "" || e.by != n) || !slices.Contains(faultSubjects[i.kind], e.Subject) || e.End == 0 || i.ended.IsZero() {
+	if !e.names(n, i) || e.End == 0 || i.ended.IsZero() {
 		return false
 	}
 	if (i.kind == "pause") != (e.Kind == event.Sick && e.Subject == event.Process) {
@@ -113,7 +160,8 @@ func (w *week) matchEvents() (lasting []toldEvent) {
 			n.cure("outage")
 		}
 		n.injuries = slices.DeleteFunc(n.injuries, func(i *injury) bool {
-			told := slices.ContainsFunc(events, func(e toldEvent) bool { return e.tellsOf(n, i) })
+			i.shown = i.shown || i.ended.IsZero() && slices.ContainsFunc(events, func(e toldEvent) bool { return e.Lasts && e.names(n, i) })
+			told := i.shown && i.restarted && !i.ended.IsZero() || slices.ContainsFunc(events, func(e toldEvent) bool { return e.tellsOf(n, i) })
 			if told {
 				w.audit[i.kind+": faults with an event"]++
 			}
@@ -123,9 +171,8 @@ func (w *week) matchEvents() (lasting []toldEvent) {
 	return slices.DeleteFunc(events, func(e toldEvent) bool { return !e.Lasts })
 }
 
-// closeEvents ends the week if a state outlasts all faults. It only counts the faults without an event, because a node cannot tell of a
-// fault that it has never met, such as a failing file that it has not written.
-func (w *week) closeEvents() (untold int) {
+// closeEvents ends the week if a state outlasts all faults, or if a fault that a node could know of has no event.
+func (w *week) closeEvents() {
 	w.correctClocks()
 	w.acceptClocks()
 	awaitFor(longestHold+patience, "all states end", func() error {
@@ -134,12 +181,20 @@ func (w *week) closeEvents() (untold int) {
 		}
 		return nil
 	})
+	var untold []string
 	for _, n := range w.made {
 		for _, i := range n.injuries {
-			w.note("  no event tells of the %s of %v from %s to %s", i.kind, n, i.began.UTC().Format(clock), i.ended.UTC().Format(clock))
-			w.audit[i.kind+": faults without an event"]++
-			untold++
+			if i.hidden {
+				w.audit[i.kind+": faults that no node could know of"]++
+			} else {
+				untold = append(untold, fmt.Sprintf("the %s of %v from %s to %s", i.kind, n, i.began.UTC().Format(clock), i.ended.UTC().Format(clock)))
+			}
 		}
 	}
-	return untold
+	if untold != nil {
+		for _, e := range w.toldEvents() {
+			w.note("  %v at %s, for %d ms: %s: %s", e.by, time.UnixMilli(e.At).UTC().Format(clock), max(e.End-e.At, 0), e.Text, e.Cause)
+		}
+		panic(faultf(wrong, "no event tells of %s", strings.Join(untold, ", or of ")))
+	}
 }

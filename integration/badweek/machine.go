@@ -60,7 +60,8 @@ func (n *node) obey() {
 	if !n.up() || n.old {
 		return
 	}
-	if _, err := n.wires.give(n.machine); os.IsTimeout(err) {
+	a, err := n.wires.give(n.machine)
+	if n.feel(a.Felt); os.IsTimeout(err) {
 		must(fmt.Errorf("%v takes no faults; was its program built with the tag faults?", n))
 	}
 }

@@ -159,9 +159,6 @@ func (c *campaign) run(seeds []uint64, planOf func(seed uint64) plan) error {
 			} else {
 				passed++
 				fmt.Fprintf(c.out, "ok   seed %d\n", seed)
-				if res.untold > 0 {
-					fmt.Fprintf(c.out, "     %d faults have no event: see the diary in %s\n", res.untold, res.dir)
-				}
 			}
 			return nil
 		})

@@ -43,6 +43,8 @@ type week struct {
 	comments   int
 	// audit counts the errors and faults that were compared with what the nodes tell of them.
 	audit map[string]int
+	// events is runner.events.
+	events bool
 
 	// crowded says that simulated operators take extra steps concurrently with the steps of the plan. colleagues waits for the goroutines
 	// of these operators.
@@ -56,9 +58,7 @@ type result struct {
 	steps int    // how many were begun
 	tally tally
 	audit map[string]int
-	// untold counts the injected faults that have no event.
-	untold int
-	// dir has the diary and the nodes' logs and folders, if the week failed or has such faults.
+	// dir has the diary and the nodes' logs and folders, if the week failed.
 	dir string
 }
 
@@ -91,6 +91,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 		fmt.Fprintln(diary, time.Now().UTC().Format(clock), fmt.Sprintf(format, args...))
 	}
 	w := newWeek(&fleet{surroundings: drawSurroundings(p[0].seed, p.needsOld()), programs: r.programs, dir: dir, note: note, sickLinks: p.hasSickLink()}, p[0].seed)
+	w.events = r.events
 	if err := cmp.Or(w.makeLink(), w.claimBlock()); err != nil {
 		return result{fault: faultf(ownFault, "%v", err)}
 	}
@@ -113,7 +114,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 			}
 		}
 		if w.take(len(p)+1, step{kind: &closing}); r.events {
-			res.untold = w.closeEvents()
+			w.closeEvents()
 		}
 	})
 	close(stop)
@@ -134,7 +135,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 	w.colleagues.Wait()
 	w.session.close()
 	w.load.session.close()
-	if res.tally, res.audit, res.dir = w.load.tally, w.audit, dir; res.fault == nil && res.untold == 0 {
+	if res.tally, res.audit, res.dir = w.load.tally, w.audit, dir; res.fault == nil {
 		_ = os.RemoveAll(dir)
 	}
 	return res

@@ -47,6 +47,7 @@ const (
 	Readiness   = "readiness"
 	Clock       = "clock"
 	Disk        = "disk"
+	Files       = "files"
 	Writes      = "writes"
 	Flushes     = "flushes"
 	CommitLog   = "commit log"

@@ -8,7 +8,9 @@ import (
 
 // Wrap returns a file system whose operations the Watch measures. Files whose names end in ".log" count as logs: these are the segments of
 // the commit log and the metadata log, for which requests wait.
-func (w *Watch) Wrap(fs vfs.FS) vfs.FS { return watchedFS{fs, w} }
+func (w *Watch) Wrap(fs vfs.FS) vfs.FS {
+	return watchedFS{&vfs.Watched{FS: fs, Failed: w.noteError}, w}
+}
 
 type watchedFS struct {
 	vfs.FS

@@ -77,6 +77,7 @@ type Watch struct {
 	hold  time.Duration
 	// These times count down with the ticks. Ticks are counted in place of the clock, so that a pause of the process is no stall.
 	faultLeft, doubtLeft, logStallLeft time.Duration
+	hitches                            hitches
 	closed                             bool
 }
 
@@ -134,13 +135,20 @@ func (w *Watch) check() {
 	if now != old {
 		w.status.Store(new(now))
 	}
+	w.mu.Lock()
+	hitch := w.hitches.advance()
+	watchful := now.Doubted || w.hitches.left > 0
 	w.ticking.Store(false)
+	w.mu.Unlock()
 	for k := range w.running {
-		if r := &w.running[k]; now.Doubted || r.groups[0].Load() > 0 || r.groups[1].Load() > 0 {
+		if r := &w.running[k]; watchful || r.groups[0].Load() > 0 || r.groups[1].Load() > 0 {
 			w.keepTicking()
 		}
 	}
 	// The log comes last, because it may be on the stalled disk.
+	if hitch.Kind != "" {
+		hitch.Note(w.log)
+	}
 	if now.Fault != "" && old.Fault == "" {
 		w.log.WarnContext(event.Event{Kind: event.Sick, Subject: event.Disk, Cause: now.Fault, Text: "This node is sick"}.Mark(), "This node is sick: "+now.Fault)
 	} else if now.Fault == "" && old.Fault != "" {
@@ -170,6 +178,7 @@ func (w *Watch) judge(oldFault string) (s Status) {
 		if time.Since(w.due) < tick {
 			r.age += tick
 		}
+		w.hitches.noteAge(k, r.age)
 		if r.age >= limits[k].most {
 			s.Fault = cmp.Or(s.Fault, fmt.Sprintf("its disk takes more than %v for %s", limits[k].most, limits[k].name))
 			s.Hung = s.Hung || r.age >= hungAfter

@@ -1,12 +1,15 @@
 package stall
 
 import (
+	"context"
 	"log/slog"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -63,4 +66,53 @@ func TestBusyIsNotStalled(t *testing.T) {
 			t.Errorf("after many reads: %+v", w.Status())
 		}
 	})
+}
+
+// eventLog is a log handler that passes on the events of its records.
+type eventLog struct {
+	slog.Handler
+	events chan event.Event
+}
+
+func (eventLog) Enabled(context.Context, slog.Level) bool { return true }
+
+func (l eventLog) Handle(ctx context.Context, _ slog.Record) error {
+	l.events <- event.Of(ctx)
+	return nil
+}
+
+// TestHitches checks that a series of failed or slow operations gets one event with an end, and does not make the node sick.
+func TestHitches(t *testing.T) {
+	for _, c := range []struct {
+		err   error
+		delay time.Duration
+		cause string
+	}{
+		{err: syscall.EIO, cause: syscall.EIO.Error()},
+		{delay: time.Second, cause: "syncs of the log take more than 600ms"},
+		{err: syscall.ENOENT},
+		{delay: 300 * time.Millisecond},
+	} {
+		harness.Bubble(t, func(t *testing.T) {
+			log := eventLog{events: make(chan event.Event, 20)}
+			w := New(slog.New(log))
+			defer w.Close()
+			disk := w.Wrap(&vfs.Faulty{FS: vfs.NewMem(), Hook: func(vfs.Op, string) error {
+				time.Sleep(c.delay)
+				return c.err
+			}})
+			for range 5 {
+				_ = disk.SyncDir(".")
+				time.Sleep(time.Second)
+			}
+			if time.Sleep(hitchGap); c.cause != "" {
+				if began, ended := <-log.events, <-log.events; began.Cause != c.cause || ended.Kind != event.Well {
+					t.Errorf("%+v: the events are %+v and %+v", c, began, ended)
+				}
+			}
+			if len(log.events) > 0 || w.Status() != (Status{}) || w.ticking.Load() {
+				t.Errorf("%+v: %d further events, %+v, ticking: %v", c, len(log.events), w.Status(), w.ticking.Load())
+			}
+		})
+	}
 }

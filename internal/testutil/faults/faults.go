@@ -68,6 +68,9 @@ type Answer struct {
 	// Left maps the name of each file that the power cut has changed to the file's remaining content. A nil value means that the file is
 	// gone.
 	Left map[string]*Remains
+	// Felt is true if, since the previous order, a fault of the disk has failed an operation, or has held up a read or a log for a second.
+	// The files of the history do not count, because nothing depends on them.
+	Felt bool
 }
 
 // Remains is what a power cut leaves of a file.

@@ -24,6 +24,8 @@ type Machine struct {
 	system FileSystem
 	// These are the fields of Order.Delays.
 	readDelay, writeDelay, syncDelay atomic.Int64
+	// felt is the next Answer.Felt.
+	felt atomic.Bool
 	// address is Order.Address. If it is empty, network is nil.
 	address string
 	network *sicknet.Network
@@ -95,6 +97,7 @@ func (m *Machine) Obey(o Order) (a Answer, err error) {
 	}
 	m.only, m.stalled, m.fuse = o.Only, time.Now().Add(o.Stall), o.Fuse
 	m.sickenLocked(o)
+	a.Felt = m.felt.Swap(false)
 	if o.Cut != 0 {
 		m.dead = true
 		a.Left, err = m.unsynced.cut(rand.New(rand.NewPCG(o.Cut, 0)))
@@ -114,6 +117,9 @@ func (m *Machine) has(c Condition, name string) bool {
 // This method runs the callback "do", which writes to the disk, under the simulated faults. The method waits while the disk is stalled,
 // and for ever once the power is cut. If writes are failing, it returns EIO without running the callback.
 func (m *Machine) change(op, name string, do func() error) error {
+	if strings.HasSuffix(name, ".log") && (op == opSync || op == "write") {
+		defer m.feelDelay(name)()
+	}
 	if op == opSync {
 		wait(m.syncDelay.Load)
 	} else {
@@ -134,6 +140,7 @@ func (m *Machine) change(op, name string, do func() error) error {
 		err = do()
 	}
 	if errno, ok := err.(syscall.Errno); ok { //nolint:errorlint // errors of the real disk have their path already
+		m.feel(name, errno != syscall.EPERM)
 		return &os.PathError{Op: op, Path: name, Err: errno}
 	}
 	return err

@@ -3,6 +3,8 @@
 package faults
 
 import (
+	"path"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/internal/dialer"
@@ -34,7 +36,22 @@ func wait(delay func() int64) {
 	}
 }
 
+// feel sets the next Answer.Felt if an operation on the named file was hurt.
+func (m *Machine) feel(name string, hurt bool) {
+	if hurt && !strings.HasPrefix(path.Base(name), "history") {
+		m.felt.Store(true)
+	}
+}
+
+// feelDelay sets the next Answer.Felt unless the returned function is called within a second.
+func (m *Machine) feelDelay(name string) (end func() bool) {
+	return time.AfterFunc(time.Second, func() { m.feel(name, true) }).Stop
+}
+
 func (f *file) ReadAt(p []byte, off int64) (int, error) {
+	if f.m.readDelay.Load() > 0 {
+		defer f.m.feelDelay(f.name)()
+	}
 	wait(f.m.readDelay.Load)
 	return f.File.ReadAt(p, off)
 }
