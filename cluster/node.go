@@ -194,6 +194,7 @@ func (n *Node) Drain(ctx context.Context) error {
 			return err
 		}
 	}
+	n.replica.SyncPromises(ctx)
 	if err := n.engine.Drain(ctx); err != nil {
 		return err
 	}
@@ -207,5 +208,6 @@ func (n *Node) FlushAll(ctx context.Context) error {
 	if n.life.Drained() {
 		return nil
 	}
+	n.replica.SyncPromises(ctx)
 	return n.engine.Drain(ctx)
 }

@@ -70,6 +70,9 @@ func (c *replicaCluster) HasPeers() bool            { return c.view.HasPeers() }
 func (c *replicaCluster) HasTransactions() bool     { return c.view.HasTransactions() }
 
 func (c *replicaCluster) PeersSupport(f *feature.Feature) bool {
+	if f == feature.CarriedCommits {
+		return c.node.Gossiper.TakeCarriedCommits()
+	}
 	return feature.Supports(feature.Peer{NoClockReports: c.node.clock.PeerLacksClockReports()}, f)
 }
 

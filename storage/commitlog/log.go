@@ -174,6 +174,8 @@ type file struct {
 	end     int // end of the records
 	// filled is the offset up to which the space after the records is filled with zeros.
 	filled int
+	// lastSync is the end of the records at the last sync, and smallSyncs counts the syncs since the last large one.
+	lastSync, smallSyncs int
 }
 
 // syncPoint lets writers wait for one sync of the log. When that sync has ended, err holds its result.

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -707,5 +708,28 @@ func TestSurvivesLackOfDescriptors(t *testing.T) {
 	_, _, err := l.Append([]byte("record"))
 	if err := errors.Join(err, l.Sync(), l.Close()); err != nil || shortages.Load() > 0 {
 		t.Errorf("with %d shortages left: %v", shortages.Load(), err)
+	}
+}
+
+// TestZerosForSmallSyncs checks that periodic mode writes zeros ahead only for small syncs, and never over records.
+func TestZerosForSmallSyncs(t *testing.T) {
+	fs, opts := newMem(t), Options{SegmentSize: 8 << 20}
+	l, _, _ := open(t, fs, opts)
+	l.Start()
+	defer l.Close()
+	var want []string
+	for _, size := range []int{smallSync, 100, smallSync, 100} {
+		for range denseSyncs + 1 {
+			want = append(want, strings.Repeat("x", size))
+			if _, _, err := l.Append([]byte(want[len(want)-1])); err != nil || l.Sync() != nil {
+				t.Fatal("the log has failed: ", err)
+			}
+		}
+		if filled := bytes.HasSuffix(read(t, fs, path.Join(dir, segmentName(1))), zeros[:1000]); filled != (size < smallSync) {
+			t.Errorf("after syncs of %d bytes, the segment has zeros ahead: %v", size, filled)
+		}
+	}
+	if _, got, stats := open(t, fs.CrashClone(rand.New(rand.NewPCG(1, 1))), opts); !slices.Equal(got, want) || stats.TornBytes != 0 {
+		t.Errorf("found %d records, want %d; %+v", len(got), len(want), stats)
 	}
 }

@@ -321,7 +321,7 @@ func (l *Log) writePart(p *part) error {
 		l.file = f
 	}
 	end := p.pos + len(p.buf)
-	if l.opts.Mode != Periodic {
+	if l.opts.Mode != Periodic || l.file.syncsOften(end) {
 		if err := l.fill(end); err != nil {
 			return err
 		}
@@ -362,6 +362,7 @@ func (l *Log) sync() error {
 	l.writing.Lock()
 	ended, f := l.ended, l.file
 	l.ended = nil
+	l.file.noteSync()
 	l.writing.Unlock()
 	if f.File == nil {
 		return nil
@@ -435,6 +436,22 @@ func closeAll(files []file) error {
 	return errors.Join(sliceutil.Map(files, file.Close)...)
 }
 
+// A sync of a file that has grown must also write the file's metadata. Zeros ahead of the records avoid that, but double the written bytes.
+// So in periodic mode, a segment gets them only after denseSyncs syncs in a row that each had less than smallSync bytes to write.
+const denseSyncs, smallSync = 32, 64 << 10
+
+func (f *file) noteSync() {
+	if f.smallSyncs++; f.end-f.lastSync >= smallSync {
+		f.smallSyncs = 0
+	}
+	f.lastSync = f.end
+}
+
+// syncsOften reports whether zeros pay off for a write that ends at the given offset.
+func (f *file) syncsOften(end int) bool {
+	return f.smallSyncs >= denseSyncs && end-f.lastSync < smallSync
+}
+
 // fill writes zeros into the current segment, at least up to the given offset. It extends the zeros in growing steps.
 func (l *Log) fill(end int) error {
 	if end <= l.file.filled {
@@ -442,7 +459,7 @@ func (l *Log) fill(end int) error {
 	}
 	step := min(max(l.file.filled, len(zeros)), fillStep)
 	to := min(end+step, l.opts.SegmentSize)
-	for at := l.file.filled; at < to; {
+	for at := max(l.file.filled, l.file.end); at < to; {
 		n := min(len(zeros), to-at)
 		if _, err := l.file.WriteAt(zeros[:n], int64(at)); err != nil {
 			return err

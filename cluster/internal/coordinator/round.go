@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -41,6 +42,13 @@ type round struct {
 	digests bool
 	// synced is true if the voters sync their votes.
 	synced bool
+	// short is the result of isShort for the current ballot.
+	short bool
+	// carries is paxos.Request.Carries for the current ballot.
+	carries bool
+	// last is the promise with the newest commit, and "informed" lists the voters whose promises have that commit.
+	last     *paxos.Reply
+	informed []*ring.Node
 	// looked is set once a serial read has tried the fast path, which reads without a Paxos ballot (see the method "look").
 	looked              bool
 	voterLacksPaxosRead bool // a voter does not know PaxosRead
@@ -109,14 +117,15 @@ func (r *round) begin() {
 		return
 	}
 	r.flying.Store(flying)
-	short := r.isShort()
-	if short && r.reading && !r.looked {
+	r.short = r.isShort()
+	if r.short && r.reading && !r.looked {
 		r.look()
 		return
 	}
 	r.ballot = paxos.Ballot{Time: max(r.c.time.Timestamp(), r.seen.Load()+1), Node: r.c.author()}
 	r.know(r.ballot.Time)
-	if short {
+	r.carries = r.synced && r.c.cluster.PeersSupport(feature.CarriedCommits)
+	if r.short {
 		r.ask(messaging.PaxosRead, r.question(), r.prepared)
 	} else {
 		r.ask(messaging.PaxosPrepare, nil, r.prepared)
@@ -214,22 +223,31 @@ func (r *round) prepared(s *votes) {
 			open = v.Reply
 		}
 	}
+	var behind []*ring.Node
+	r.last, r.informed = last, nil
+	for _, v := range replies {
+		if v.Committed.Time < last.Committed.Time {
+			behind = append(behind, v.from)
+		} else {
+			r.informed = append(r.informed, v.from)
+		}
+	}
 	if open != nil && open.Accepted.Time > last.Committed.Time && len(open.Proposal) > 0 {
 		r.finish(open.Proposal)
 		return
 	}
-	var behind []*ring.Node
-	for _, v := range replies {
-		if v.Committed.Time < last.Committed.Time {
-			behind = append(behind, v.from)
-		}
-	}
 	if len(behind) == 0 {
 		if a := r.agreed(replies); a != nil {
 			r.propose(a, noOpenRound(replies))
-		} else {
-			r.read()
+			return
 		}
+	}
+	// A voter that has promised without a sync could lose the commit in a power cut, and then answer the read. A repeated commit is synced.
+	if r.carries && r.short && len(last.Update) > 0 {
+		behind = append(behind, r.informed...)
+	}
+	if len(behind) == 0 {
+		r.read()
 		return
 	}
 	// Any majority may hold the change, so the voters that have not promised are spares. A move needs two majorities, and has no spares.

@@ -47,11 +47,23 @@ type vote struct {
 // ask sends a Paxos step to the voters. It calls "next" when a majority has agreed, or when waiting for a majority no longer pays.
 func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: paxos.ElectorateOf(r.rd.Table, r.electorate.ID), Change: change}
+	q.Carries = r.carries
 	m := r.message(v, q)
 	s := &votes{acks: newCount(r.serial, r.electorate.Majority, len(r.electorate.Voters)), sending: true, next: next}
 	s.held, s.final = v == messaging.PaxosRead && r.digests, v == messaging.PaxosPropose && change != nil
 	s.acks.joint(r.p, r.c.self.DC, r.electorate.Voters, r.c.token(q.Key))
-	s.send = func(n *ring.Node) { r.askVoter(s, n, m, q) }
+	last, informed := r.last, r.informed
+	s.send = func(n *ring.Node) {
+		if v != messaging.PaxosPropose || !q.Carries || last.Committed.IsZero() || slices.Contains(informed, n) {
+			r.askVoter(s, n, m, q)
+			return
+		}
+		// The proposal supersedes the accepted copies of the last change. So whoever accepts it must sync the commit of that change with it.
+		carrier, m := *q, m
+		carrier.Committed, carrier.Update = last.Committed, last.Update
+		m.Body = carrier.Append(nil)
+		r.askVoter(s, n, m, &carrier)
+	}
 	asked := sliceutil.Filter(r.electorate.Voters, r.c.alive)
 	// A proposal that all voters have refused can be tried again, but not one that a silent voter may have accepted.
 	if suspects := sliceutil.Filter(asked, r.c.Suspect); s.final && r.p.Other() == nil && len(asked)-len(suspects) >= r.electorate.Majority {

@@ -25,6 +25,8 @@ var (
 	Moves = &Feature{announced: true}
 	// CassandraPages are paging states in Cassandra's format. While a peer lacks them, all nodes issue the earlier format.
 	CassandraPages = &Feature{announced: true}
+	// CarriedCommits travel with Paxos proposals, so that promises need no sync. While a peer of format 11 or lower is a member, they need one.
+	CarriedCommits = &Feature{announced: true}
 
 	// RequestTags name the client's request for which a read is made. An older peer gets the read without its tag.
 	RequestTags = &Feature{protocol: 2}

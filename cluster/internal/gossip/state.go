@@ -41,11 +41,13 @@ const (
 	PagingForms
 	// MoveProgress says how far the node has copied the data of a move. It exists only in Helenus, and uses the number of X2.
 	MoveProgress
+	// PaxosForms is not empty if the node accepts proposals that carry a commit. It exists only in Helenus, and uses the number of X3.
+	PaxosForms
 )
 
 var stateNames = strings.Fields("STATUS LOAD SCHEMA DC RACK RELEASE_VERSION REMOVAL_COORDINATOR INTERNAL_IP RPC_ADDRESS X_11_PADDING " +
 	"SEVERITY NET_VERSION HOST_ID TOKENS RPC_READY INTERNAL_ADDRESS_AND_PORT NATIVE_ADDRESS_AND_PORT STATUS_WITH_PORT SSTABLE_VERSIONS " +
-	"DISK_USAGE INDEX_STATUS X1 X2")
+	"DISK_USAGE INDEX_STATUS X1 X2 X3")
 
 // String returns Cassandra's name for the state. It returns "UNKNOWN" for a state that only a later version defines.
 func (s State) String() string {

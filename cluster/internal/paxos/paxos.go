@@ -118,6 +118,12 @@ type Request struct {
 	// Change is the change to propose or to commit, encoded by request.EncodeMutations. It is empty if there is none. In a PaxosRead it
 	// describes what to read instead, and a zero Ballot then asks for no promise.
 	Change []byte
+	// Carries is set by a proposer that sends the last commit with its proposal, to each acceptor that may lack that commit. The promises
+	// for such a proposer need no sync. Earlier versions cannot decode such a request.
+	Carries bool
+	// Committed and Update are the ballot and the change of the commit that a proposal carries. They are zero if it carries none.
+	Committed Ballot
+	Update    []byte
 	// Read is the function that the acceptor calls to get the data for a PaxosRead. It is not sent over the network.
 	Read func() ([]byte, error)
 }
@@ -183,7 +189,11 @@ func appendBallot(dst []byte, b Ballot) []byte {
 // Append appends the encoded request to dst. DecodeRequest decodes it.
 func (r *Request) Append(dst []byte) []byte {
 	dst = appendBallot(appendBytes(append(dst, r.Table[:]...), r.Key), r.Ballot)
-	return appendBytes(binary.BigEndian.AppendUint64(dst, r.Electorate), r.Change)
+	dst = appendBytes(binary.BigEndian.AppendUint64(dst, r.Electorate), r.Change)
+	if r.Carries {
+		dst = appendBytes(appendBallot(dst, r.Committed), r.Update)
+	}
+	return dst
 }
 
 // Append appends the encoded reply to dst. DecodeReply decodes it.
@@ -252,6 +262,9 @@ func DecodeRequest(b []byte) (*Request, error) {
 		r.Electorate = binary.BigEndian.Uint64(v)
 	}
 	r.Change = d.bytes()
+	if r.Carries = len(d.b) > 0; r.Carries {
+		r.Committed, r.Update = d.ballot(), d.bytes()
+	}
 	return r, d.end()
 }
 

@@ -17,18 +17,19 @@ func (a *acceptor) look(q *paxos.Request, l limits) (*paxos.Reply, error) {
 	}
 	reply := l.reply(true, s)
 	if reply.Update = nil; a.unsynced.of(q.Key).Load() == 0 {
-		reply.Seen = seen(q, s.Promised)
+		reply.Seen = a.seen(q, s.Promised)
 	}
 	return reply, nil
 }
 
-// This function reads the rows for the reply to a PaxosRead. If the read fails, the vote is sent without rows and still counts. The
+// This method reads the rows for the reply to a PaxosRead. If the read fails, the vote is sent without rows and still counts. The
 // proposer then makes an ordinary read, which reports the error.
-func seen(q *paxos.Request, before paxos.Ballot) *paxos.Seen {
+func (a *acceptor) seen(q *paxos.Request, before paxos.Ballot) *paxos.Seen {
 	b, err := q.Read()
 	if err != nil {
 		b = nil
 	}
+	before.Time = max(before.Time, a.bound.forgotten())
 	return &paxos.Seen{Before: before, Answer: b}
 }
 

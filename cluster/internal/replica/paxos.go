@@ -34,6 +34,7 @@ type acceptor struct {
 	// node's start. The acceptor refuses all ballots up to this time.
 	alone    atomic.Int64
 	unsynced unsynced
+	bound    *ballotBound
 	columns  struct{ promised, accepted, proposal, committed, update, commitMark schema.ColumnID }
 }
 
@@ -46,6 +47,7 @@ const jumped = time.Second
 
 func newAcceptor(r *Replica, table *schema.Table) *acceptor {
 	a := &acceptor{r: r, table: table}
+	a.bound = &ballotBound{engine: r.engine, events: r.events, clock: r.clock, now: r.env.Now, started: r.env.Now()}
 	id := func(name string) schema.ColumnID { return table.ByName[name].ID }
 	a.columns.promised, a.columns.accepted, a.columns.proposal = id("in_progress_ballot"), id("proposal_ballot"), id("proposal")
 	a.columns.committed, a.columns.update = id("most_recent_commit_at"), id("most_recent_commit")
@@ -73,7 +75,7 @@ func (a *acceptor) isEmpty() bool {
 // as commitlog_sync and sync_conditional_writes require.
 func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error) {
 	a := r.acceptor
-	if q.Ballot.Time > lastBallot {
+	if max(q.Ballot.Time, q.Committed.Time) > lastBallot {
 		return nil, &messaging.Failure{Text: "the ballot is too far in the future"}
 	}
 	if v != messaging.PaxosCommit && !a.elects(q) {
@@ -88,6 +90,18 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 			return nil, err
 		}
 	}
+	if v == messaging.PaxosPropose && !q.Committed.IsZero() {
+		carried := &paxos.Request{Table: q.Table, Key: q.Key, Ballot: q.Committed, Change: q.Update, Electorate: paxos.Repeated}
+		if _, err := a.step(messaging.PaxosCommit, carried, false); err != nil { // it shares the sync of the proposal
+			return nil, err
+		}
+	}
+	return a.step(v, q, a.mustSync(v, q))
+}
+
+// step runs a step in which the acceptor may take part. If "synced" is true, the step survives a power cut.
+func (a *acceptor) step(v messaging.Verb, q *paxos.Request, synced bool) (*paxos.Reply, error) {
+	r := a.r
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
 	limits := a.limitsOf(r.cluster.Table(q.Table), q.Key)
@@ -118,13 +132,13 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 		unlock()
 		return nil, err
 	}
-	if at := max(a.alone.Load(), limits.floor); v != messaging.PaxosCommit && q.Ballot.Time <= at {
+	if at := max(a.alone.Load(), limits.floor); v != messaging.PaxosCommit && q.Ballot.Time <= max(at, a.bound.forgotten()) {
 		unlock()
 		// The reply names the ballot time that the proposer has to beat.
-		s.Promised.Time = max(s.Promised.Time, at)
+		s.Promised.Time = max(s.Promised.Time, at, a.bound.toBeat())
 		return limits.reply(false, s), nil
 	}
-	done, before, synced := false, s.Promised, a.mustSync(v, q)
+	done, before := false, s.Promised
 	switch v {
 	case messaging.PaxosPrepare, messaging.PaxosRead:
 		done = s.Prepare(q.Ballot)
@@ -148,7 +162,9 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	commit, err := r.applyDecided(stuck.Conditional, append(ms, a.save(q.Table, q.Key, s, version+1, v == messaging.PaxosCommit)))
 	reply := limits.reply(true, s)
 	if v == messaging.PaxosRead && err == nil {
-		reply.Seen = seen(q, before)
+		reply.Seen = a.seen(q, before)
+		// The reply must not report an accepted proposal that a power cut could undo.
+		synced = synced && (!q.Carries || !a.bound.covers(q.Ballot) || a.unsynced.of(q.Key).Load() > 0)
 	}
 	if v == messaging.PaxosPropose && err == nil && (synced || !commit.Done()) {
 		waiting := a.unsynced.of(q.Key)
@@ -157,7 +173,7 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	}
 	unlock()
 	if err == nil && synced && commit == (storage.Commit{}) {
-		err = r.engine.Sync() // concurrent votes share one sync
+		err = a.bound.syncAndRaise(q.Ballot) // concurrent votes share one sync
 	} else if err == nil {
 		err = commit.Wait()
 	}

@@ -46,10 +46,7 @@ func syncedVotes(t *testing.T, seed uint64) (got tally) {
 				r.cutPower()
 				return
 			}
-			n := r.nodes[random.IntN(len(r.nodes))]
-			n.crash()
-			n.host.Restart()
-			n.start()
+			r.nodes[random.IntN(len(r.nodes))].reboot()
 		})
 	}
 	history := r.compete([][]byte{intBytes(0)}, &got)

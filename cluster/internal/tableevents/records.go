@@ -45,6 +45,8 @@ const (
 	// fetching the Paxos ballots of all other nodes. Both records have the zero table id.
 	JoinedBare     Kind = "joined bare"
 	BallotsFetched Kind = "ballots fetched"
+	// ballotBound holds a ballot time in microseconds (see Log.SetBallotBound). The record has the zero table id.
+	ballotBound Kind = "ballot bound"
 	// purgeMark holds a write timestamp in place of a time (see Records.PurgeMark).
 	purgeMark Kind = "purge mark"
 	// olderPeer says by its presence that another node may have purged tombstones without a mark. The record has the zero table id.

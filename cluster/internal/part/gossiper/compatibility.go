@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/feature"
@@ -44,24 +45,34 @@ func (gs *Gossiper) anyPeerTells(matches func(netVersion string) bool) bool {
 	})
 }
 
-// TakeCassandraPages implements exec.PagingPeers. It reports whether all peers accept paging states in Cassandra's format. A positive
-// result is cached for a second, so that not every page has to check all nodes.
+// TakeCassandraPages implements exec.PagingPeers. It reports whether all peers accept paging states in Cassandra's format.
 func (gs *Gossiper) TakeCassandraPages() bool {
+	return gs.allAnnounce(feature.CassandraPages, gossip.PagingForms, &gs.pagesKnown)
+}
+
+// TakeCarriedCommits reports whether all peers have feature.CarriedCommits.
+func (gs *Gossiper) TakeCarriedCommits() bool {
+	return gs.allAnnounce(feature.CarriedCommits, gossip.PaxosForms, &gs.commitsKnown)
+}
+
+// allAnnounce reports whether all peers announce a feature by a gossip state. A positive result holds for a second from the time in
+// "confirmed", so that not every request has to check all nodes.
+func (gs *Gossiper) allAnnounce(f *feature.Feature, by gossip.State, confirmed *atomic.Int64) bool {
 	if gs.opts.Peers == nil {
 		return true
 	}
 	now := time.Since(gs.opts.Life.Started())
-	if known := time.Duration(gs.pagesKnown.Load()); known != 0 && now-known < time.Second {
+	if known := time.Duration(confirmed.Load()); known != 0 && now-known < time.Second {
 		return true
 	}
 	s := gs.opts.Meta.State()
 	if slices.ContainsFunc(s.Topology.Nodes(), func(x *ring.Node) bool {
-		peer := feature.Peer{Unannounced: gs.GossipValue(x.Internode, gossip.PagingForms) == ""}
-		return x.ID != gs.opts.Self.ID && !s.IsLost(x.ID) && !feature.Supports(peer, feature.CassandraPages)
+		peer := feature.Peer{Unannounced: gs.GossipValue(x.Internode, by) == ""}
+		return x.ID != gs.opts.Self.ID && !s.IsLost(x.ID) && !feature.Supports(peer, f)
 	}) {
 		return false
 	}
-	gs.pagesKnown.Store(int64(now))
+	confirmed.Store(int64(now))
 	return true
 }
 

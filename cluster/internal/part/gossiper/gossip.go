@@ -26,9 +26,9 @@ type Gossiper struct {
 	off atomic.Bool
 	// This mutex is held while the schema version is published, so that an older version cannot overwrite a newer one.
 	announcing longlock.Mutex
-	// pagesKnown is the time at which TakeCassandraPages last confirmed that all peers accept Cassandra's paging states. The time is
-	// counted from the node's start. 0 means that no check has succeeded yet.
-	pagesKnown atomic.Int64
+	// These are the times at which TakeCassandraPages and TakeCarriedCommits last found their features on all peers. The times are counted
+	// from the node's start. 0 means that no check has succeeded yet.
+	pagesKnown, commitsKnown atomic.Int64
 }
 
 // ExchangeDisks gossips how full this node's disk is. It returns a function that reports the state of the fullest disk among the replicas
@@ -88,7 +88,7 @@ func (gs *Gossiper) Endpoints() []gossip.Endpoint {
 		// Some gossip values are left out of the result, because Cassandra does not have them.
 		for i := range all {
 			all[i].Values = slices.DeleteFunc(slices.Clone(all[i].Values), func(v gossip.Value) bool {
-				return v.State == gossip.SchemaDigest || v.State == gossip.PagingForms || v.State == gossip.MoveProgress
+				return v.State == gossip.SchemaDigest || v.State >= gossip.PagingForms
 			})
 		}
 		return all
@@ -135,6 +135,7 @@ const hiddenTokens = "<hidden>"
 func (gs *Gossiper) GossipStates() {
 	gs.GossipSchema()
 	gs.opts.Peers.Gossip.Set(gossip.PagingForms, "cassandra")
+	gs.opts.Peers.Gossip.Set(gossip.PaxosForms, "carried")
 	for state, text := range gs.localGossipState() {
 		if state != gossip.Schema {
 			gs.opts.Peers.Gossip.Set(state, text)
