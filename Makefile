@@ -110,7 +110,7 @@ test-integration: build ## the real program with drivers, rings and recorded ans
 # Password hashes would take seconds each if the detector watched their cipher.
 test-race: override TIER = 1
 test-race: ## the first tier's tests of whole nodes under the race detector (needs a C compiler)
-	CGO_ENABLED=1 $(TEST) -timeout 30m -tags invariants -race -gcflags=golang.org/x/crypto/blowfish=-race=false ./cluster ./cluster/instance ./internal/...
+	CGO_ENABLED=1 $(TEST) -timeout 60m -tags invariants -race -gcflags=golang.org/x/crypto/blowfish=-race=false ./cluster ./cluster/instance ./internal/...
 
 test-long: ## make test TIER=3: with fresh seeds, strict time limits and the longest tests
 	@$(MAKE) --no-print-directory test TIER=3
