@@ -41,6 +41,7 @@ func (w *week) setClock(n *node, ahead time.Duration) {
 	} else {
 		n.cure("wrong clock")
 	}
+	n.blurOutage()
 	w.load.skewed.Store(true)
 	n.obey()
 }

@@ -46,6 +46,8 @@ type injury struct {
 	// shown is true if an event has told of the fault while it lasted, and "restarted" if the process has ended before the fault. The end of
 	// such an event may be missing, because the node could not store it, or has stored it under a wrong time.
 	shown, restarted bool
+	// untimed is true for an outage whose end has no exact time, because the node was replaced or has come back with another clock.
+	untimed bool
 }
 
 // injure records the beginning of a fault, unless the node has one of that kind already.
@@ -100,6 +102,13 @@ func (n *node) cure(kind string) {
 	}
 }
 
+// blurOutage marks the node's present outage as untimed.
+func (n *node) blurOutage() {
+	for _, i := range n.injuries {
+		i.untimed = i.untimed || i.kind == "outage" && i.ended.IsZero()
+	}
+}
+
 // noteDamage records that files of the node were spoiled, removed or replaced by older ones.
 func (n *node) noteDamage() {
 	n.injure("damage")
@@ -112,9 +121,9 @@ type toldEvent struct {
 	by *node
 }
 
-// names reports whether the event has the node and a subject of a fault.
+// names reports whether the event has the node and a subject of a fault. Either end may tell of a sick link.
 func (e *toldEvent) names(n *node, i *injury) bool {
-	return (e.Peer == i.address || e.Peer == "" && e.by == n) && slices.Contains(faultSubjects[i.kind], e.Subject)
+	return (e.Peer == i.address || e.by == n && (e.Peer == "" || i.kind == "sick link")) && slices.Contains(faultSubjects[i.kind], e.Subject)
 }
 
 // tellsOf reports whether the event names the node of a fault that has ended, and has ended with that fault.
@@ -129,7 +138,7 @@ func (e *toldEvent) tellsOf(n *node, i *injury) bool {
 	if i.kind == "damage" { // it lasts until a node happens to read the file
 		return at.After(i.began)
 	}
-	return at.Before(i.ended.Add(2*time.Second)) && end.After(i.began) && end.Sub(i.ended).Abs() <= endSlack
+	return at.Before(i.ended.Add(2*time.Second)) && end.After(i.began) && (i.untimed || end.Sub(i.ended).Abs() <= endSlack)
 }
 
 // toldEvents asks each node for its own events, because a range of time means something else on each wrong clock.
@@ -157,6 +166,7 @@ func (w *week) matchEvents() (lasting []toldEvent) {
 	events := w.toldEvents()
 	for _, n := range w.made {
 		if !slices.Contains(w.members, n) {
+			n.blurOutage()
 			n.cure("outage")
 		}
 		n.injuries = slices.DeleteFunc(n.injuries, func(i *injury) bool {
