@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -41,7 +43,7 @@ var faultSubjects = map[string][]string{
 type injury struct {
 	kind, address string
 	began, ended  time.Time
-	// hidden is true if no node can know of the fault: no operation has met the bad disk, or most clocks were wrong at the node's start.
+	// hidden is true if no node need know of the fault. No operation has met the bad disk, most clocks were wrong, or the history is lost.
 	hidden bool
 	// shown is true if an event has told of the fault while it lasted, and "restarted" if the process has ended before the fault. The end of
 	// such an event may be missing, because the node could not store it, or has stored it under a wrong time.
@@ -106,6 +108,19 @@ func (n *node) cure(kind string) {
 func (n *node) blurOutage() {
 	for _, i := range n.injuries {
 		i.untimed = i.untimed || i.kind == "outage" && i.ended.IsZero()
+	}
+}
+
+// hideUnrecordedOutage marks the outage of a starting node as hidden if the node has lost its whole history. Its peers may all be down too.
+func (n *node) hideUnrecordedOutage() {
+	names, err := filepath.Glob(filepath.Join(n.dir, "history-fine-*"))
+	must(err)
+	recorded := slices.ContainsFunc(names, func(name string) bool {
+		content, _ := os.ReadFile(name)
+		return len(content) > 0 && content[0] != 0
+	})
+	for _, i := range n.injuries {
+		i.hidden = i.hidden || !recorded && i.kind == "outage" && i.ended.IsZero()
 	}
 }
 

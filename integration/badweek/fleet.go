@@ -110,6 +110,7 @@ func seeds(nodes ...*node) []string {
 
 // launch starts a node without waiting. Words with "=" are variables, the others are flags.
 func (f *fleet) launch(n *node, words ...string) {
+	n.hideUnrecordedOutage()
 	flags, env := f.folderWords(n)
 	program, env := f.programs.current, append(env, f.env...)
 	if n.old {
