@@ -45,7 +45,7 @@ type injury struct {
 	began, ended  time.Time
 	// hidden is true if no node need know of the fault. No operation has met the bad disk, most clocks were wrong, or the history is lost.
 	hidden bool
-	// shown is true if an event has told of the fault while it lasted, and "restarted" if the process has ended before the fault. The end of
+	// shown is true if an event has told of the fault while it lasted, and "restarted" if the process has ended about then. The end of
 	// such an event may be missing, because the node could not store it, or has stored it under a wrong time.
 	shown, restarted bool
 	// untimed is true for an outage whose end has no exact time, because the node was replaced or has come back with another clock.
@@ -55,7 +55,7 @@ type injury struct {
 // injure records the beginning of a fault, unless the node has one of that kind already.
 func (n *node) injure(kind string) {
 	for _, i := range n.injuries {
-		i.restarted = i.restarted || kind == "outage" && i.ended.IsZero()
+		i.restarted = i.restarted || kind == "outage" && (i.ended.IsZero() || time.Since(i.ended) < endSlack)
 	}
 	if !n.old && !n.suffers(kind) {
 		n.injuries = append(n.injuries, &injury{kind: kind, address: n.address, began: time.Now(), hidden: isOfDisk(kind)})
