@@ -39,7 +39,7 @@ type Backend struct {
 var _ interface {
 	exec.Router
 	exec.Splitter
-	exec.PagingPeers
+	exec.Peers
 } = (*Backend)(nil)
 
 // stamps gives statements their timestamps, time UUIDs and tokens.

@@ -73,8 +73,8 @@ func (b *builder) selectStatement(s *selectStatement) *ast.Select {
 	out.Where = s.Where.list
 	out.GroupBy = sliceutil.Append(out.GroupBy, s.GroupBy, func(g selector) ast.Expr { return g.Expr })
 	for _, o := range s.OrderBy {
-		order := ast.Order{Column: o.Column.Name, Desc: o.Desc}
-		if o.ANN != nil {
+		order := o.Head.Order
+		if order.Desc = o.Desc; o.ANN != nil {
 			order.ANN = o.ANN.Expr
 		}
 		out.OrderBy = append(out.OrderBy, order)

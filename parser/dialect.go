@@ -73,7 +73,7 @@ func (c *cursor) inTransaction() bool { return c.Peek().Pos.Column == modeTransa
 
 // behindAny holds the keywords that may follow any grammar rule in the dialect 6.0. Each rule also has its own set of tokens that may
 // follow it, but those sets cover only the dialect 5.0.
-var behindAny = kinds("LIKE IS NOT USING WITH")
+var behindAny = kinds("LIKE IS NOT USING WITH OR")
 
 // This method reports whether the next token is in the given set, or begins a clause that Cassandra 5.0 lacks and this dialect has.
 func (c *cursor) among(set *kindSet) bool {

@@ -65,9 +65,9 @@ type selectStatement struct {
 
 // orderItem is one entry of ORDER BY: column [ANN OF term] [ASC | DESC].
 type orderItem struct {
-	Column column `parser:"@@"`
-	ANN    *term  `parser:"( 'ANN' 'OF' @@ )?"`
-	Desc   bool   `parser:"( 'ASC' | @'DESC' )?"`
+	Head orderHead `parser:"@@"`
+	ANN  *term     `parser:"( 'ANN' 'OF' @@ )?"`
+	Desc bool      `parser:"( 'ASC' | @'DESC' )?"`
 }
 
 // insertStatement is the grammar rule for an INSERT statement, which has either a JSON document or columns and values. IF NOT EXISTS comes

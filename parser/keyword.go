@@ -48,6 +48,7 @@ const (
 	wordAnd
 	wordFrom
 	wordWhere
+	wordOr
 )
 
 // keywords lists all keywords. The Kind of a keyword is firstKeyword plus its index, so the first ones must have the
@@ -78,6 +79,7 @@ var keywords = []keyword{
 	{"AND", reservedWord},
 	{"FROM", reservedWord},
 	{"WHERE", reservedWord},
+	{"OR", reservedWord},
 
 	{"SELECT", reservedWord},
 	{"ORDER", reservedWord},
@@ -197,7 +199,6 @@ var keywords = []keyword{
 	{"CALLED", basicWord},
 	{"INPUT", basicWord},
 	{"LANGUAGE", basicWord},
-	{"OR", reservedWord},
 	{"REPLACE", basicWord},
 	{"DEFAULT", basicWord},
 	{"UNSET", basicWord},

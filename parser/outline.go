@@ -49,7 +49,7 @@ type outliner struct {
 // outlineWords maps the words that an outline shows in upper case to that form. Keywords that are common as names are left out.
 var outlineWords = func() map[string]string {
 	words := map[string]string{}
-	for w := range bytes.FieldsSeq([]byte("SELECT DISTINCT JSON AS FROM WHERE AND IN NOT CONTAINS LIKE BETWEEN GROUP ORDER BY ASC DESC ANN OF PER PARTITION " +
+	for w := range bytes.FieldsSeq([]byte("SELECT DISTINCT JSON AS FROM WHERE AND OR IN NOT CONTAINS LIKE BETWEEN GROUP ORDER BY ASC DESC ANN OF PER PARTITION " +
 		"LIMIT ALLOW FILTERING INSERT INTO VALUES UPDATE SET DELETE USING TTL IF EXISTS BEGIN UNLOGGED BATCH APPLY TRANSACTION LET THEN COMMIT IS NULL EXPLAIN")) {
 		words[string(bytes.ToLower(w))] = string(w)
 	}

@@ -11,8 +11,12 @@ import (
 type relations struct{ list []ast.Relation }
 
 // Parse implements participle.Parseable.
-func (l *relations) Parse(lex *lexer.PeekingLexer) error {
+func (l *relations) Parse(lex *lexer.PeekingLexer) (err error) {
 	c := cursor{PeekingLexer: lex}
+	if c.six() {
+		l.list, err = (&formula{cursor: c}).disjunction()
+		return err
+	}
 	for {
 		l.list = append(l.list, ast.Relation{})
 		if err := c.relation(&l.list[len(l.list)-1]); err != nil {
@@ -282,6 +286,7 @@ func (d *condition) Parse(lex *lexer.PeekingLexer) (err error) {
 	if k := c.kind(); !isName(k) && k != kindEmptyName {
 		return participle.NextMatch
 	}
+	defer c.refuseOr(&err)
 	if d.Column, err = c.columnName(); err != nil {
 		return err
 	}

@@ -192,6 +192,7 @@ var mirrored = map[ast.Operator]ast.Operator{ast.EQ: ast.EQ, ast.NEQ: ast.NEQ, a
 // Parse implements participle.Parseable.
 func (t *test) Parse(lex *lexer.PeekingLexer) (err error) {
 	c := cursor{PeekingLexer: lex}
+	defer c.refuseOr(&err)
 	if !c.referenceFollows() {
 		return t.parseMirrored(&c)
 	}

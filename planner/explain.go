@@ -31,12 +31,15 @@ func (p *SelectPlan) Explain() string {
 	}
 	add("clustering slices", len(w.slices) > 0)
 	add("reversed", p.Reversed)
-	for i := range w.filters {
-		add("filter on "+w.filters[i].column.Name, w.indexOf(&w.filters[i]) == nil)
+	add("union", w.joins && w.Index == nil)
+	w.eachColumn(w.filters, func(c *schema.Column, x *schema.Index) { add("filter on "+c.Name, x == nil) })
+	for _, n := range p.Nearest.lists() {
+		add("nearest vectors", !n.ByWords)
+		add("best texts", n.ByWords)
 	}
-	add("nearest vectors", p.Nearest != nil)
+	add("rank fusion", len(p.Nearest.lists()) > 1)
 	add("aggregate", p.Group != nil)
-	add("sort", p.Sort != nil)
+	add("sort", p.Sort != nil || p.Nearest != nil)
 	return strings.Join(steps, ", ")
 }
 
@@ -49,18 +52,18 @@ func (p *SelectPlan) Filtered() (columns []*schema.Column) {
 			filters = append(filters, x.asFilters()...)
 		}
 	}
-	for i := range filters {
-		if w.indexOf(&filters[i]) == nil {
-			columns = append(columns, filters[i].column)
+	w.eachColumn(filters, func(c *schema.Column, x *schema.Index) {
+		if x == nil {
+			columns = append(columns, c)
 		}
-	}
+	})
 	return columns
 }
 
 // indexOf returns the index that finds the rows for a filter, or nil.
 func (r *Restrictions) indexOf(f *filterTerm) *schema.Index {
 	switch {
-	case r.Index != nil && f.column == r.Index.Column && f.op == r.indexTerm.op:
+	case r.Index != nil && !f.inOr && f.column == r.Index.Column && f.op == r.indexTerm.op:
 		return r.Index
 	case r.Index != nil:
 		return nil
@@ -68,23 +71,24 @@ func (r *Restrictions) indexOf(f *filterTerm) *schema.Index {
 		return f.like[0]
 	case f.analyzed != nil:
 		return f.analyzed
+	case f.inOr:
+		return (&request.Filter{Column: f.column, Op: f.op}).BranchIndex(r.Table)
 	}
 	return (&request.Filter{Column: f.column, Op: f.op}).IndexOf(r.Table)
 }
 
 // Indexes returns the names of the indexes that serve the statement.
 func (p *SelectPlan) Indexes() (names []string) {
-	if p.Nearest != nil {
-		names = append(names, p.Where.Table.AttachedOn(p.Nearest.column, schema.TargetSimple).Name)
-	}
-	if p.Where.Index != nil {
-		names = append(names, p.Where.Index.Name)
-	}
-	for i := range p.Where.filters {
-		if x := p.Where.indexOf(&p.Where.filters[i]); x != nil && !slices.Contains(names, x.Name) {
+	add := func(_ *schema.Column, x *schema.Index) {
+		if x != nil && !slices.Contains(names, x.Name) {
 			names = append(names, x.Name)
 		}
 	}
+	for _, n := range p.Nearest.lists() {
+		add(nil, n.Index)
+	}
+	add(nil, p.Where.Index)
+	p.Where.eachColumn(p.Where.filters, add)
 	return names
 }
 

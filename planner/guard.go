@@ -67,7 +67,7 @@ func (p *SelectPlan) GuardRead(g *guardrail.Guard, cl cql.Consistency) error {
 			return err
 		}
 	}
-	if w := p.Where; w.KeyRange && (w.usesIndex || p.Nearest != nil) {
+	if w := p.Where; w.KeyRange && !w.Scans() {
 		return g.Use(guardrail.IndexScan)
 	}
 	return nil

@@ -84,12 +84,10 @@ func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o 
 	// vector index, and must leave each filter with the same index.
 	whole := *p.Where
 	whole.Table = s.table
-	for i := range whole.filters {
-		if f := &whole.filters[i]; whole.indexOf(f) != p.Where.indexOf(f) {
-			return cql.Invalidf("ANN ordering by vector requires all restricted column(s) to be indexed")
-		}
+	if slices.ContainsFunc(leaves(whole.filters), func(f filterTerm) bool { return whole.indexOf(&f) != p.Where.indexOf(&f) }) {
+		return p.Nearest.errUnindexed()
 	}
-	if o.table.AttachedOn(p.Nearest.column, schema.TargetSimple) == nil {
+	if slices.ContainsFunc(p.Nearest.Lists, func(n *Ranking) bool { return !slices.Contains(o.table.Indexes, n.Index) }) {
 		return needsFiltering()
 	}
 	return nil
@@ -100,10 +98,10 @@ func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o 
 func (p *SelectPlan) uses(x *schema.Index) bool {
 	w := p.Where
 	switch {
-	case p.Nearest != nil && x.Column == p.Nearest.column:
+	case p.Nearest.ranks(x.Column) || slices.Contains(p.Indexes(), x.Name):
 		return true
 	case x.IsClassic():
-		return w.Index == x || !w.KeyRange && (w.anySupporting(w.other) || w.anySupporting(w.clustering))
+		return !w.KeyRange && (w.anySupporting(w.other) || w.anySupporting(w.clustering))
 	}
-	return slices.ContainsFunc(w.filters, func(f filterTerm) bool { return w.indexOf(&f) == x })
+	return false
 }

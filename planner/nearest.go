@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -9,35 +10,95 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner/function"
+	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Nearest is the clause "ORDER BY column ANN OF query", which returns the rows with the most similar vectors, closest first. Each replica
-// sends its best rows, and the coordinator sorts them. Source: org.apache.cassandra.index.sai.plan.StorageAttachedIndexSearcher,
-// VectorTopKProcessor.
+// Nearest is the ORDER BY clause of a ranked search, which returns the best rows first. Each replica sends its best rows, and the coordinator
+// sorts them. Source: org.apache.cassandra.index.sai.plan.StorageAttachedIndexSearcher, VectorTopKProcessor.
 type Nearest struct {
-	column     *schema.Column
-	query      Term
-	cosine     bool
-	similarity func(a, b []byte) float32
+	// Lists has one ranking, or the several that RRF fuses.
+	Lists []*Ranking
+	// Selected is the number of entries of SelectPlan.Fetch that the selection needs. The others serve only the rankings.
+	Selected int
 }
 
-// nearest prepares ANN OF. Source: Ordering.Ann.
-func (s *scope) nearest(o *ast.Order, c *schema.Column) (*Nearest, error) {
-	query, err := s.columnTerm(o.ANN, c)
-	if err != nil {
-		return nil, err
+// Ranking orders rows by the similarity of a vector, or by the words of a text.
+type Ranking struct {
+	column *schema.Column
+	query  Term
+	// Index is the column's storage-attached index, and Input the position of the column in SelectPlan.Fetch.
+	Index *schema.Index
+	Input int
+
+	cosine     bool
+	similarity func(a, b []byte) float32
+
+	// ByWords is set for BM25. "all" says that a text needs all words, and Shown that the statement selects the score.
+	ByWords, all, Shown bool
+	// The selection and the WHERE clause may repeat the call of BM25. The values of "same" must equal the query, and those of "zero" be 0.
+	same, zero []Term
+}
+
+// maxFused limits the rankings of RRF, each of which is a search of its own.
+const maxFused = 4
+
+// nearest prepares an entry of ORDER BY that ranks. Source: Ordering.Ann.
+func (s *scope) nearest(o *ast.Order) (*Nearest, error) {
+	orders, near := o.Fused, new(Nearest)
+	if orders == nil {
+		orders = []ast.Order{*o}
+	} else if len(orders) < 2 || len(orders) > maxFused {
+		return nil, cql.Invalidf("RRF takes from 2 to %d rankings", maxFused)
 	}
-	n := &Nearest{column: c, query: query}
-	if x := s.table.AttachedOn(c, schema.TargetSimple); x != nil {
-		n.cosine, n.similarity = x.Attached.Similarity == "cosine", function.Similarity(x.Attached.Similarity)
+	for _, o := range orders {
+		c, err := s.column(o.Column)
+		if err != nil {
+			return nil, err
+		}
+		n := &Ranking{column: c, Index: s.table.AttachedOn(c, schema.TargetSimple), ByWords: o.BM25 != nil, all: !o.Call}
+		if n.ByWords && !n.Index.Ranks() {
+			return nil, cql.Invalidf("BM25 ordering requires a regular text column that has an index with index_analyzer, and %s is none", c.Name)
+		}
+		if n.query, err = s.columnTerm(cmp.Or(o.ANN, o.BM25), c); err != nil {
+			return nil, err
+		}
+		if x := n.Index; x != nil && !n.ByWords {
+			n.cosine, n.similarity = x.Attached.Similarity == "cosine", function.Similarity(x.Attached.Similarity)
+		}
+		near.Lists = append(near.Lists, n)
 	}
-	return n, nil
+	return near, nil
+}
+
+// lists returns n.Lists. n may be nil.
+func (n *Nearest) lists() []*Ranking {
+	if n == nil {
+		return nil
+	}
+	return n.Lists
+}
+
+// ranks reports whether the rows are ranked by a column. n may be nil.
+func (n *Nearest) ranks(c *schema.Column) bool {
+	return slices.ContainsFunc(n.lists(), func(x *Ranking) bool { return x.column == c })
+}
+
+// ByWords reports whether one of the rankings is BM25. n may be nil.
+func (n *Nearest) ByWords() bool {
+	return slices.ContainsFunc(n.lists(), func(x *Ranking) bool { return x.ByWords })
+}
+
+func (n *Nearest) errUnindexed() error {
+	if n.ByWords() {
+		return cql.Invalidf("BM25 ordering requires all restricted column(s) to be indexed")
+	}
+	return cql.Invalidf("ANN ordering by vector requires all restricted column(s) to be indexed")
 }
 
 // checkIndex returns an error if there is no suitable index for the search.
-func (n *Nearest) checkIndex(t *schema.Table) error {
+func (n *Ranking) checkIndex(t *schema.Table) error {
 	switch {
-	case n.similarity != nil:
+	case n.similarity != nil || n.ByWords:
 		return nil
 	case slices.ContainsFunc(t.Indexes, func(x *schema.Index) bool { return x.Column == n.column }):
 		return needsFiltering()
@@ -45,11 +106,11 @@ func (n *Nearest) checkIndex(t *schema.Table) error {
 	return cql.Invalidf("ANN ordering by vector requires the column to be indexed")
 }
 
-// check rejects clauses that cannot be combined with a vector search. Source: SelectStatement, StatementRestrictions.
+// check rejects clauses that cannot be combined with a ranked search. Source: SelectStatement, StatementRestrictions.
 func (n *Nearest) check(p *SelectPlan, st *ast.Select) error {
 	switch w := p.Where; {
 	case w.partitionFilters() && !w.searchesPartitionKey() || slices.ContainsFunc(w.besideNearest(), w.lacksIndex):
-		return cql.Invalidf("ANN ordering by vector requires all restricted column(s) to be indexed")
+		return n.errUnindexed()
 	case w.KeyIN():
 		return cql.Invalidf("Select on indexed columns and with IN clause for the PRIMARY KEY are not supported")
 	case !st.AllowFiltering && slices.ContainsFunc(w.besideNearest(), w.isFilter):
@@ -93,11 +154,8 @@ func (r *Restrictions) isFilter(x *restriction) bool {
 	return len(x.columns) == 1 && r.attachedTo(x) == nil
 }
 
-// Column returns the column of the vectors.
-func (n *Nearest) Column() *schema.Column { return n.column }
-
-// Query returns the query vector.
-func (n *Nearest) Query(env *Env) ([]byte, error) {
+// Request returns what the replicas are asked for, if so many rows are wanted.
+func (n *Ranking) Request(env *Env, limit int) (*request.Nearest, error) {
 	v, unset, err := n.query.Eval(env)
 	switch {
 	case err != nil:
@@ -106,10 +164,14 @@ func (n *Nearest) Query(env *Env) ([]byte, error) {
 		return nil, cql.Invalidf("Unsupported unset value for column %s", n.column.Name)
 	case v == nil:
 		return nil, cql.Invalidf("Unsupported null value for column %s", n.column.Name)
-	case n.cosine && n.Similarity(v, v) == nil:
+	case n.ByWords:
+		words, err := n.words(v, env)
+		return &request.Nearest{Column: n.column, Limit: limit, Words: words}, err
+	}
+	if _, ok := n.Similarity(v, v); n.cosine && !ok {
 		return nil, errNoDirection
 	}
-	return v, nil
+	return &request.Nearest{Column: n.column, Limit: limit, Query: v}, nil
 }
 
 // errNoDirection is the error for a vector that is zero or nearly zero, and so has no direction. An index with cosine similarity can
@@ -144,15 +206,12 @@ func (m *ModificationPlan) direct() {
 	}
 }
 
-// Similarity returns the similarity between a row's vector and the query vector, encoded as a float. The result is nil if the row has no
-// vector, or if its vector is zero or nearly zero and so has no direction.
-func (n *Nearest) Similarity(v, query []byte) []byte {
+// Similarity returns the similarity between a row's vector and the query vector. The result ok is false if the row has no vector, or if its
+// vector is zero or nearly zero and so has no direction.
+func (n *Ranking) Similarity(v, query []byte) (f float32, ok bool) {
 	if v == nil {
-		return nil
+		return 0, false
 	}
-	f := n.similarity(v, query)
-	if math.IsNaN(float64(f)) {
-		return nil
-	}
-	return types.AppendFloat32(nil, f)
+	f = n.similarity(v, query)
+	return f, !math.IsNaN(float64(f))
 }

@@ -22,23 +22,23 @@ type SortKey struct {
 	Reversed bool
 }
 
-// orderings prepares the ORDER BY clause. It returns either the columns to sort by or, for ANN OF, the vector search. If a column occurs
+// orderings prepares the ORDER BY clause. It returns either the columns to sort by or a ranked search. If a column occurs
 // twice, its last direction counts. Source: org.apache.cassandra.cql3.Ordering.Raw, StatementRestrictions.addOrderingRestrictions.
 func (s *scope) orderings(orders []ast.Order) (list []ordering, near *Nearest, err error) {
 	searches := 0
 next:
 	for i := range orders {
 		o := &orders[i]
-		c, err := s.column(o.Column)
-		if err != nil {
-			return nil, nil, err
-		}
-		if o.ANN != nil {
-			if near, err = s.nearest(o, c); err != nil {
+		if o.ANN != nil || o.BM25 != nil || o.Fused != nil {
+			if near, err = s.nearest(o); err != nil {
 				return nil, nil, err
 			}
 			searches++
 			continue
+		}
+		c, err := s.column(o.Column)
+		if err != nil {
+			return nil, nil, err
 		}
 		for j := range list {
 			if list[j].column == c {
@@ -49,6 +49,8 @@ next:
 		list = append(list, ordering{c, o.Desc})
 	}
 	switch {
+	case len(orders) > 1 && ranksWords(orders):
+		return nil, nil, cql.Invalidf("BM25 ordering does not support any other ordering. Use RRF to combine rankings")
 	case searches > 1:
 		return nil, nil, cql.Invalidf("Cannot specify more than one ANN ordering")
 	case searches == 1 && len(orders) > 1:

@@ -157,6 +157,9 @@ type scope struct {
 	called  []*schema.Function
 	masks   *Masks
 	timeout Term
+	// ranking is the ranking of the current SELECT, or nil. ranksWords says that it has BM25, and is known before it is prepared.
+	ranking    *Nearest
+	ranksWords bool
 	// transaction is nil unless the statement is BEGIN TRANSACTION.
 	transaction *transactionScope
 	// shapeSafe becomes false if the plan depends on the text of a literal.

@@ -31,8 +31,7 @@ type SelectPlan struct {
 	Distinct bool
 	// Reversed says that partitions are read in reverse.
 	Reversed bool
-	// Nearest is set for a vector search, which selects and orders the rows by similarity. The vector column then follows the other cells
-	// of each row. Nearest is usually nil.
+	// Nearest is set for a ranked search, which selects and orders the rows by vectors or words. It is usually nil.
 	Nearest *Nearest
 	// Sort orders rows from several partitions. It is nil if they are already read in the requested order.
 	Sort []SortKey
@@ -65,6 +64,16 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 		return nil, err
 	}
 	s.table = t
+	if p := s.planWithLists(st); p != nil {
+		return p, nil
+	}
+	return s.planSelect(st)
+}
+
+// planSelect plans a SELECT from the scope's table.
+func (s *scope) planSelect(st *ast.Select) (*Plan, error) {
+	t := s.table
+	s.ranking, s.ranksWords = nil, ranksWords(st.OrderBy)
 	s.beginMasks()
 	hints, err := s.indexHints(st)
 	if err != nil {
@@ -79,13 +88,14 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.ranking = near
 	p := &SelectPlan{JSON: st.JSON, Distinct: st.Distinct, Nearest: near, BypassCache: st.BypassCache}
 	options := whereOptions{onlyStatics: statics, allowFiltering: st.AllowFiltering, near: near, table: hints.allowed(t)}
 	if p.Where, err = s.where(whereSelect, st.Where, options); err != nil {
 		return nil, err
 	}
-	if near != nil {
-		if err := near.checkIndex(t); err != nil {
+	for _, n := range near.lists() {
+		if err := n.checkIndex(t); err != nil {
 			return nil, err
 		}
 	}
@@ -115,7 +125,7 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 	if err := s.useTimeout(st.Timeout); err != nil {
 		return nil, err
 	}
-	s.masks.noteTested(func(c *schema.Column) bool { return p.Where.restricts(c) || near != nil && near.column == c })
+	s.masks.noteTested(func(c *schema.Column) bool { return p.Where.restricts(c) || near.ranks(c) })
 	p.StaticRow = !p.Where.HasClustering() && !p.Where.HasRegular() && near == nil
 	p.allowFiltering = st.AllowFiltering
 	p.intersects = !t.Virtual && p.Where.intersects() && schema.ReplicationFactor(s.snap.Keyspaces.At(t.Keyspace).Replication) > 1
@@ -163,7 +173,8 @@ func (s *scope) limit(e ast.Expr, name string) (Term, error) {
 // checkDistinct rejects a DISTINCT that would have to read rows within partitions, or to sort. Source:
 // SelectStatement.validateDistinctSelection.
 func (p *SelectPlan) checkDistinct(t *schema.Table) error {
-	if p.Where.HasClustering() || p.Where.HasRegular() {
+	ofRows := func(c *schema.Column) bool { return c.Kind == schema.Clustering || c.Kind == schema.Regular }
+	if p.Where.HasClustering() || p.Where.HasRegular() || p.Where.orTests(ofRows) {
 		return cql.Invalidf("SELECT DISTINCT with WHERE clause only supports restriction by partition key and/or static columns.")
 	}
 	asked := make(map[*schema.Column]bool)

@@ -130,16 +130,12 @@ func (s *scope) selection(p *SelectPlan, items *selectables, orders []ordering) 
 			}
 		}
 	}
-	if n := p.Nearest; n != nil {
-		i := b.read(Fetch{Column: n.column})
-		if p.Columns != nil {
+	if p.Nearest != nil {
+		p.Nearest.Selected = len(b.fetch)
+	}
+	for _, n := range p.Nearest.lists() {
+		if n.Input = b.read(Fetch{Column: n.column}); p.Columns != nil {
 			p.Columns = withColumn(p.Columns, n.column.ID)
-		}
-		p.Sort = []SortKey{{Cell: p.Visible, Column: &schema.Column{Name: "similarity", Type: types.TFloat}, Reversed: true}}
-		if p.Items != nil {
-			p.Items = append(p.Items, &columnSelector{i, n.column.Type})
-		} else {
-			p.Direct = append(p.Direct, i)
 		}
 	}
 	p.Fetch, p.Aggregates, p.checked, p.leavesCells = b.fetch, b.aggregates, b.checked, leavesCells(s.table, b.fetch)

@@ -91,6 +91,9 @@ func (s *scope) callSelectable(e *ast.Call) (selectable, error) {
 	if err != nil {
 		return nil, err
 	}
+	if ks == "" && name == "bm25" && s.ranksWords {
+		return s.scoreSelectable(e, args)
+	}
 	if ks == "" || ks == "system" {
 		switch name {
 		case "token":
@@ -100,6 +103,9 @@ func (s *scope) callSelectable(e *ast.Call) (selectable, error) {
 		}
 	}
 	fn, err := s.resolveSelection(ks, name, args)
+	if err != nil && ks == "" && name == "bm25" && s.env.Dialect == cql.Dialect6 {
+		return nil, errOtherScore
+	}
 	x := &callSelectable{s: s, fn: fn, args: args}
 	if err == nil && fn.User == nil {
 		x.op = operatorOf(name)

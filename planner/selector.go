@@ -50,6 +50,8 @@ type Input struct {
 	Values [][]byte
 	// Aggregates holds the results of the plan's aggregates.
 	Aggregates [][]byte
+	// Scores holds the score of the row for each list of a ranked search that has Ranking.Shown.
+	Scores []float32
 	// Empty says that the group has no row.
 	Empty bool
 }

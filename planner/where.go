@@ -30,7 +30,7 @@ type whereOptions struct {
 	// onlyStatics says that the statement only selects or changes static columns.
 	onlyStatics    bool
 	allowFiltering bool
-	near           *Nearest // nil without ANN OF
+	near           *Nearest // nil without a ranking
 	// table is a copy of the statement's table that has only the indexes which the statement's index hints allow. It may be nil.
 	table *schema.Table
 }
@@ -48,7 +48,8 @@ type Restrictions struct {
 	Index *schema.Index
 	// usesIndex says whether Cassandra considers the statement to use an index. Some checks depend on it.
 	usesIndex bool
-	near      bool // the statement has ANN OF
+	near      bool // the statement has a ranking
+	joins     bool // indexes serve an OR
 	// filtered holds the primary key restrictions that Cassandra applies as filters. The check for ALLOW FILTERING
 	// needs them.
 	filtered []*restriction
@@ -58,7 +59,7 @@ type Restrictions struct {
 	clustering []*restriction // by column position; a restriction on a tuple appears once for each of its columns
 	other      []*restriction // on static and regular columns, in the order of SELECT *
 	slices     []*restriction // clustering restrictions that determine slices, in order
-	likes      []filterTerm
+	likes, ors []filterTerm
 	filters    []filterTerm
 	indexTerm  *filterTerm
 }
@@ -74,6 +75,12 @@ func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) 
 	for i := range relations {
 		rel := &relations[i]
 		if rel.Index != nil {
+			continue
+		}
+		if rel.Op == ast.Or || rel.Op == ast.Scores {
+			if err := s.searchRelation(r, rel, kind, o.near, anyOrder); err != nil {
+				return nil, err
+			}
 			continue
 		}
 		if (rel.Op == ast.Contains || rel.Op == ast.ContainsKey || rel.Op >= ast.NotContains) && (kind == whereUpdate || kind == whereDelete) {
@@ -96,11 +103,14 @@ func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) 
 			return nil, err
 		}
 	}
-	if o.near != nil {
-		if t := o.near.column.Type; t.Kind != types.Vector || t.Elems[0].Kind != types.Float {
+	for _, n := range o.near.lists() {
+		if n.ByWords {
+			continue
+		}
+		if t := n.column.Type; t.Kind != types.Vector || t.Elems[0].Kind != types.Float {
 			return nil, cql.Invalidf("ANN ordering is only supported on float vector indexes")
 		}
-		if err := r.add(&restriction{kind: isEQ, columns: []*schema.Column{o.near.column}}, kind, true); err != nil {
+		if err := r.add(&restriction{kind: isEQ, columns: []*schema.Column{n.column}}, kind, true); err != nil {
 			return nil, err
 		}
 		// Remove the restriction on the vector column again. It was added only so that errors are detected in the right order.
@@ -112,6 +122,19 @@ func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) 
 		}
 	}
 	return r, r.check(kind, o)
+}
+
+// searchRelation prepares an OR, or the relation "BM25(column, text) > 0".
+func (s *scope) searchRelation(r *Restrictions, rel *ast.Relation, kind whereKind, near *Nearest, allowFiltering bool) error {
+	switch {
+	case kind != whereSelect:
+		return cql.Invalidf("Cannot use %s with %s", kind, rel.Op)
+	case rel.Op == ast.Scores:
+		return s.scoresRelation(rel, near)
+	}
+	f, err := s.either(r, rel, allowFiltering)
+	r.ors = append(r.ors, f)
+	return err
 }
 
 // refuseExpression returns the error for expr(index, 'text'), which no index supports. Source:
@@ -285,7 +308,7 @@ func (r *Restrictions) HasRegular() bool {
 func (r *Restrictions) restricts(c *schema.Column) bool {
 	names := func(x *restriction) bool { return x != nil && slices.Contains(x.columns, c) }
 	return names(r.token) || slices.ContainsFunc(slices.Concat(r.partition, r.clustering, r.other), names) ||
-		slices.ContainsFunc(r.likes, func(f filterTerm) bool { return f.column == c })
+		slices.ContainsFunc(append(leaves(r.ors), r.likes...), func(f filterTerm) bool { return f.column == c })
 }
 
 // KeyIN reports whether a partition key column has an IN restriction that can have several values.
@@ -294,7 +317,7 @@ func (r *Restrictions) KeyIN() bool {
 }
 
 // Scans reports whether the statement reads a range of partitions without an index.
-func (r *Restrictions) Scans() bool { return r.KeyRange && !r.usesIndex && !r.near }
+func (r *Restrictions) Scans() bool { return r.KeyRange && !r.usesIndex && !r.near && !r.joins }
 
 // ClusteringIN reports whether a clustering column has an IN restriction that can have several values.
 func (r *Restrictions) ClusteringIN() bool {
@@ -332,4 +355,7 @@ type filterTerm struct {
 	analyzed *schema.Index
 	// like lists the indexes that may serve a LIKE restriction. The pattern decides which of them is used.
 	like []*schema.Index
+	// either holds the branches of an OR, which has no column. inOr is set in the filters of those branches.
+	either [][]filterTerm
+	inOr   bool
 }

@@ -58,7 +58,7 @@ func (r *Restrictions) check(kind whereKind, o whereOptions) error {
 		if kind != whereSelect {
 			return cql.Invalidf("Non PRIMARY KEY columns found in where clause: %s ", r.otherNames())
 		}
-		if o.near == nil && r.searchesVector() {
+		if (o.near == nil || o.near.Lists[0].ByWords) && r.searchesVector() {
 			return cql.Invalidf("Vector indexes only support ANN queries")
 		}
 		if queriable {
@@ -270,6 +270,7 @@ func (r *Restrictions) plan() {
 	for i := range r.filters {
 		r.filters[i].analyze(r.Table)
 	}
+	r.filters, r.joins = append(r.filters, r.ors...), slices.ContainsFunc(r.ors, r.serves)
 	if !r.KeyRange || !r.usesIndex || r.near {
 		return
 	}

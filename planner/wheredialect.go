@@ -111,7 +111,7 @@ func (s *scope) like(r *Restrictions, rel *ast.Relation, kind whereKind, o where
 	case !c.Type.IsString():
 		return cql.Invalidf("LIKE is only supported on text columns, and %s is of type %s", c.Name, c.Type)
 	case o.near != nil:
-		return cql.Invalidf("ANN ordering by vector requires all restricted column(s) to be indexed")
+		return o.near.errUnindexed()
 	case !o.allowFiltering && mustAllow(r.Table):
 		return needsFiltering()
 	}

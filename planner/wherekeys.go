@@ -324,9 +324,18 @@ func (r *Restrictions) indexed(c *schema.Column) bool {
 
 // AppendFilters appends the row filters.
 func (r *Restrictions) AppendFilters(dst []request.Filter, env *Env) ([]request.Filter, error) {
-	for i := range r.filters {
-		f, err := r.filters[i].eval(env)
-		if err == nil && r.usesIndex && len(f.Value) > maxIndexed && r.indexed(f.Column) {
+	return r.appendFilters(dst, r.filters, env)
+}
+
+func (r *Restrictions) appendFilters(dst []request.Filter, terms []filterTerm, env *Env) (_ []request.Filter, err error) {
+	for i := range terms {
+		var f request.Filter
+		if terms[i].op == request.OpOr {
+			f, err = r.evalEither(&terms[i], env)
+		} else {
+			f, err = terms[i].eval(env)
+		}
+		if err == nil && (r.usesIndex || r.joins) && len(f.Value) > maxIndexed && r.indexed(f.Column) {
 			err = checkIndexed(&f)
 		}
 		if err != nil {

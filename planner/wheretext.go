@@ -59,16 +59,13 @@ func (f *filterTerm) likeFilter(pattern []byte) (request.Filter, error) {
 	return request.Filter{}, cql.Invalidf("%s LIKE '%s' %s is only supported on properly indexed columns", f.column.Name, shape, text)
 }
 
-// maxSearchTerms limits the number of terms in a text search, because each of them is compared with each term of a row.
-const maxSearchTerms = 256
-
 func analyzedFilter(x *schema.Index, how request.Matcher, text []byte) (request.Filter, error) {
 	if err := checkIndexed(&request.Filter{Value: text}); err != nil {
 		return request.Filter{}, err
 	}
 	f := request.Analyzed(x, how, text)
-	if len(f.Values) > maxSearchTerms {
-		return f, cql.Invalidf("A search in column %s may have at most %d different words", x.Column.Name, maxSearchTerms)
+	if len(f.Values) > schema.MaxSearchTerms {
+		return f, cql.Invalidf("A search in column %s may have at most %d different words", x.Column.Name, schema.MaxSearchTerms)
 	}
 	return f, nil
 }

@@ -2,7 +2,6 @@ package schema
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"golang.org/x/text/cases"
@@ -15,6 +14,8 @@ import (
 // Analysis turns a text into the terms by which an index finds it. Each field enables one step, and the steps run in the order of the
 // fields.
 type Analysis struct {
+	// chain, unless nil, replaces all other steps.
+	chain *lexicon.Chain
 	// If the flag "words" is set, the text is split at word boundaries. If a delimiter is given, the text is split at that character.
 	words     bool
 	delimiter string
@@ -27,13 +28,16 @@ type Analysis struct {
 }
 
 // Splits reports whether the analysis can turn one text into several terms. Splits and Terms can both be called on a nil *Analysis.
-func (a *Analysis) Splits() bool { return a != nil && (a.words || a.delimiter != "") }
+func (a *Analysis) Splits() bool { return a != nil && (a.chain != nil || a.words || a.delimiter != "") }
 
 // String returns a text that identifies the analysis. Index files store this text, and an index is rebuilt when it changes. So if you
 // change which terms a step produces, give that step a new revision number here, and leave the texts of the other steps as they are.
 func (a *Analysis) String() string {
 	if a == nil {
 		return "none"
+	}
+	if a.chain != nil {
+		return a.chain.String()
 	}
 	s := fmt.Sprintf("{%t %s %t %t %s %t %t}", a.words, a.delimiter, a.lower, a.upper, a.stemmer, a.normalize, a.ascii)
 	if a.words {
@@ -51,37 +55,40 @@ func (a *Analysis) String() string {
 // Terms returns an iterator over the terms of a text.
 func (a *Analysis) Terms(v []byte) func(yield func([]byte) bool) {
 	return func(yield func([]byte) bool) {
-		switch {
-		case a == nil:
+		if a == nil {
 			yield(v)
-		case a.words:
-			for w := range lexicon.Words(string(v)) {
-				if w = a.cased(w); !a.stop.Has(w) && !yield(a.reduced(w)) {
-					return
-				}
-			}
-		case a.delimiter != "":
-			for w := range strings.SplitSeq(string(v), a.delimiter) {
-				if w != "" && !yield(a.term(w)) {
-					return
-				}
-			}
-		default:
-			yield(a.term(string(v)))
+		} else {
+			a.Each(string(v), func(term string) bool { return yield([]byte(term)) })
 		}
 	}
 }
 
-// List returns the terms of a text, each once.
-func (a *Analysis) List(v []byte) [][]byte {
-	list := slices.SortedFunc(a.Terms(v), func(x, y []byte) int { return strings.Compare(string(x), string(y)) })
-	return slices.CompactFunc(list, func(x, y []byte) bool { return string(x) == string(y) })
+// Each passes the terms of a text to a callback, until that returns false. The terms may share the memory of the text.
+func (a *Analysis) Each(text string, yield func(string) bool) {
+	switch {
+	case a.chain != nil:
+		a.chain.Each(text, yield)
+	case a.words:
+		for w := range lexicon.Words(text) {
+			if w = a.cased(w); !a.stop.Has(w) && !yield(a.reduced(w)) {
+				return
+			}
+		}
+	case a.delimiter != "":
+		for w := range strings.SplitSeq(text, a.delimiter) {
+			if w != "" && !yield(a.term(w)) {
+				return
+			}
+		}
+	default:
+		yield(a.term(text))
+	}
 }
 
 // Term returns the one term of a text that is not split.
-func (a *Analysis) Term(v []byte) []byte { return a.term(string(v)) }
+func (a *Analysis) Term(v []byte) []byte { return []byte(a.term(string(v))) }
 
-func (a *Analysis) term(s string) []byte { return a.reduced(a.cased(s)) }
+func (a *Analysis) term(s string) string { return a.reduced(a.cased(s)) }
 
 func (a *Analysis) cased(s string) string {
 	switch {
@@ -96,7 +103,7 @@ func (a *Analysis) cased(s string) string {
 }
 
 // This method applies the steps that come after the removal of stop words: stemming, Unicode normalization and ASCII folding.
-func (a *Analysis) reduced(s string) []byte {
+func (a *Analysis) reduced(s string) string {
 	if a.stemmer != "" {
 		s = lexicon.Stem(a.stemmer, s)
 	}
@@ -106,5 +113,5 @@ func (a *Analysis) reduced(s string) []byte {
 	if a.ascii {
 		s = lexicon.FoldASCII(s)
 	}
-	return append([]byte{}, s...)
+	return s
 }

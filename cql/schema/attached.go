@@ -29,12 +29,12 @@ func isAttached(class string) bool {
 // derive sets x.Attached, x.SASI and x.Analysis from the index's options. It does not check the options, because they were validated when
 // the index was created.
 func (x *Index) derive() {
-	x.Attached, x.SASI, x.Analysis = nil, nil, nil
+	x.Attached, x.SASI, x.Analysis, x.ofQueries = nil, nil, nil, nil
 	switch class := x.Options["class_name"]; {
 	case x.IsClassic():
 	case class == sasiIndex:
 		x.SASI, x.Analysis = sasiOf(x)
-	case isAttached(class):
+	case isAttached(class), isFullText(class):
 		x.Attached = &Attached{}
 		if x.Column.Type.Kind == types.Vector {
 			x.Attached.Similarity = cmp.Or(strings.ToLower(x.Options["similarity_function"]), "cosine")
@@ -45,6 +45,9 @@ func (x *Index) derive() {
 		}
 		if a != (Analysis{}) {
 			x.Analysis = &a
+		}
+		if texts, queries, err := x.chains(); err == nil && texts != nil {
+			x.Analysis, x.ofQueries = texts, queries
 		}
 	}
 }
@@ -58,6 +61,8 @@ func (x *Index) Analyzer() string {
 	switch a := x.Analysis; {
 	case a == nil:
 		return "NoOpAnalyzer"
+	case a.chain != nil:
+		return "LuceneAnalyzer"
 	case a.words:
 		return "StandardAnalyzer"
 	default:
@@ -137,7 +142,10 @@ func attach(t *Table, x *Index, d *IndexDef, e *Env) error {
 		if err := checkAdded(x, len(analysis) > 0); err != nil {
 			return err
 		}
-		known = append(known, indexAnalyzer, sourceModel)
+		known = append(known, indexAnalyzer, queryAnalyzer, sourceModel)
+	}
+	if isFullText(x.Options["class_name"]) {
+		known = []string{fullTextAnalyzer, fullTextPositions}
 	}
 	var unknown []string
 	for name := range d.Options {
@@ -152,7 +160,7 @@ func attach(t *Table, x *Index, d *IndexDef, e *Env) error {
 }
 
 // Options of DataStax's products, which frameworks send.
-const indexAnalyzer, sourceModel = "index_analyzer", "source_model"
+const indexAnalyzer, queryAnalyzer, sourceModel = "index_analyzer", "query_analyzer", "source_model"
 
 // checkAdded checks the options index_analyzer and source_model, which come from DataStax's products. The option source_model has no
 // effect. It only says how to quantize vectors, and the vector index of Helenus works that out from the vectors themselves.
@@ -161,16 +169,15 @@ func checkAdded(x *Index, analyzed bool) error {
 	if _, ok := x.Options[sourceModel]; ok && t.Kind != types.Vector {
 		return cql.Invalidf("CQL type %s cannot have vector options", t)
 	}
-	switch name, ok := x.Options[indexAnalyzer]; {
-	case !ok:
+	switch _, ok := x.Options[indexAnalyzer]; {
+	case !ok && !isFullText(x.Options["class_name"]):
 	case !t.IsString() || x.Column.IsPrimaryKey():
 		return cql.Invalidf("%s needs a text column outside of the primary key", indexAnalyzer)
 	case analyzed:
 		return cql.Invalidf("%s cannot be combined with %s", indexAnalyzer, strings.Join(analyzerOptions, ", "))
-	case !strings.EqualFold(name, "standard"):
-		return cql.Invalidf("The only %s that Helenus has is 'STANDARD'", indexAnalyzer)
 	}
-	return nil
+	_, _, err := x.chains()
+	return err
 }
 
 var errNoFloats = cql.Invalidf("SAI ANN indexes are only allowed on vector columns with float elements")

@@ -35,6 +35,8 @@ func FormatOf(c Change) byte {
 
 func formatOfTables(tables ...*Table) byte {
 	switch {
+	case slices.ContainsFunc(tables, func(t *Table) bool { return slices.ContainsFunc(t.Indexes, (*Index).hasChain) }):
+		return chainFormat
 	case slices.ContainsFunc(tables, (*Table).Transactional):
 		return 8
 	case slices.ContainsFunc(tables, func(t *Table) bool { return slices.ContainsFunc(t.Indexes, (*Index).isNewer) }):
@@ -46,7 +48,7 @@ func formatOfTables(tables ...*Table) byte {
 }
 
 // newestFormat is the greatest result of FormatOf.
-const newestFormat = 8
+const newestFormat = chainFormat
 
 const (
 	opPutKeyspace = iota + 1
@@ -121,6 +123,7 @@ func DecodeStored(b []byte) (Change, error) { return decodeChange(b, maxTypeDept
 func decodeChange(b []byte, maxDepth int) (Change, error) {
 	d := &decoder{b: b, maxDepth: maxDepth}
 	version := d.byte()
+	d.early = version < chainFormat
 	if version > newestFormat {
 		return nil, fmt.Errorf("%w: a newer Helenus has written it (format %d)", ErrBadChange, version)
 	}
@@ -296,6 +299,7 @@ func appendOptions(dst []byte, o *Options) []byte {
 // decoder reads the fields of an encoded change from a byte slice. After the first error, the flag "bad" is set and every further read
 // returns a zero value.
 type decoder struct {
+	early     bool // see Index.early
 	b         []byte
 	maxDepth  int
 	bad, deep bool // deep says that a type exceeded maxDepth
@@ -482,7 +486,7 @@ func (d *decoder) table() *Table {
 	t.Dropped, t.Readded = d.dropped(t.Keyspace, t.Name), d.dropped(t.Keyspace, t.Name)
 	d.options(&t.Options)
 	for n := d.count(); n > 0 && !d.bad; n-- {
-		x := &Index{Name: d.string(), Kind: d.string(), Options: d.stringMap(), Column: ids[d.id()], Target: IndexTarget(d.byte())}
+		x := &Index{Name: d.string(), Kind: d.string(), Options: d.stringMap(), Column: ids[d.id()], Target: IndexTarget(d.byte()), early: d.early}
 		if d.bad = d.bad || x.Column == nil || x.Target > TargetFull; d.bad {
 			break
 		}

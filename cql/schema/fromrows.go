@@ -421,7 +421,7 @@ func (f *fromRecords) indexes(t *Table) error {
 		if x.Column != nil {
 			x.derive()
 		}
-		if x.Column == nil || x.Kind != "COMPOSITES" && x.Attached == nil && (x.SASI == nil || checkAnalyzer(x) != nil) {
+		if _, _, unknown := x.chains(); unknown != nil && x.Analysis == nil || x.Column == nil || x.Kind != "COMPOSITES" && x.Attached == nil && (x.SASI == nil || checkAnalyzer(x) != nil) {
 			f.leave("indexes: %s.%s of %s", t.Keyspace, x.Name, strings.Join(slices.Sorted(maps.Values(x.Options)), ", "))
 			continue
 		}

@@ -128,7 +128,7 @@ func (d *IndexDef) targetNames() string {
 // checkCustom validates an index that has a class.
 func checkCustom(t *Table, x *Index, d *IndexDef, e *Env) error {
 	class := x.Options["class_name"]
-	if class != sasiIndex && !isAttached(class) {
+	if class != sasiIndex && !isAttached(class) && (!isFullText(class) || e.Dialect != cql.Dialect6) {
 		return cql.Configf("Unable to find custom indexer class '%s'", class)
 	}
 	for _, name := range []string{"class_name", "target"} {

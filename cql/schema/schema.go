@@ -102,6 +102,10 @@ type Index struct {
 	SASI     *SASI
 	// Analysis says how texts are turned into index terms. It is nil if texts are indexed unchanged.
 	Analysis *Analysis
+	// ofQueries, unless nil, replaces Analysis for the text of a search.
+	ofQueries *Analysis
+	// early is set if the definition was stored before chainFormat, when each index_analyzer meant STANDARD.
+	early bool
 }
 
 // SameEntries reports whether two classic indexes of the same table have the same entries. If so, one index can use the other's stored

@@ -13,11 +13,13 @@ from pathlib import Path
 import numpy as np
 import onnxruntime
 from huggingface_hub import hf_hub_download
+from numpy.typing import NDArray
 from tokenizers import Tokenizer
 
 MODEL = "Xenova/all-MiniLM-L6-v2"
 BATCH = 64
 PADDING = 0
+MAX_TOKENS = 256
 
 
 def sentences(root: Path, count: int) -> list[str]:
@@ -30,9 +32,10 @@ def sentences(root: Path, count: int) -> list[str]:
     return random.Random(1).sample(sorted(found), count)
 
 
-def main(root: str, count: str, out: str) -> None:
-    texts = sentences(Path(root), int(count))
+def embed(texts: list[str]) -> NDArray[np.float32]:
+    """Returns a vector of length 1 for each text."""
     tokenizer = Tokenizer.from_file(hf_hub_download(MODEL, "tokenizer.json"))
+    tokenizer.enable_truncation(MAX_TOKENS)
     options = onnxruntime.SessionOptions()
     options.intra_op_num_threads = 1
     model = onnxruntime.InferenceSession(hf_hub_download(MODEL, "onnx/model.onnx"), options)
@@ -47,7 +50,11 @@ def main(root: str, count: str, out: str) -> None:
         hidden = model.run(None, {"input_ids": ids, "attention_mask": mask, "token_type_ids": np.zeros_like(ids)})[0]
         mean = (hidden * mask[..., None]).sum(axis=1)
         vectors[some] = mean / np.linalg.norm(mean, axis=1, keepdims=True)
-    vectors.tofile(out)
+    return vectors
+
+
+def main(root: str, count: str, out: str) -> None:
+    embed(sentences(Path(root), int(count))).tofile(out)
 
 
 if __name__ == "__main__":

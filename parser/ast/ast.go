@@ -165,6 +165,8 @@ const (
 	NotContainsKey
 	Matches // the colon
 	IsNull  // only in transactions
+	Or      // see Relation.Either
+	Scores  // BM25(column, Key) > Value
 )
 
 // Relation is one condition of a WHERE clause.
@@ -182,6 +184,8 @@ type Relation struct {
 	Value Expr
 	// Values is the list in IN (...), which can be empty. It is nil for IN ?.
 	Values []Expr
+	// Either holds the two or more branches of an OR. The relations of a branch are joined by AND. An OR has no other field but Op.
+	Either [][]Relation
 }
 
 // Condition is a condition of an IF clause. It tests a whole column, an element (if Key is set) or a field (if Field is set).
@@ -268,6 +272,12 @@ type Order struct {
 	Column string
 	Desc   bool
 	ANN    Expr
+	// BM25 holds the text of a ranking by words.
+	BM25 Expr
+	// Call is set for the forms ANN(column, x) and BM25(column, x). The latter needs any word of the text, and BM25 OF needs all.
+	Call bool
+	// Fused holds the arguments of RRF. The other fields are then empty.
+	Fused []Order
 }
 
 // Select is SELECT. Items is empty for *.

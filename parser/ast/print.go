@@ -285,6 +285,7 @@ func (p *printer) enclosed(open string, items []Expr, closing string) {
 // operators holds the text of each operator.
 var operators = [...]string{
 	EQ: "=", LT: "<", LE: "<=", GT: ">", GE: ">=", NEQ: "!=", IN: "IN", Contains: "CONTAINS", ContainsKey: "CONTAINS KEY",
+	Or: "OR", Scores: "BM25",
 	Matches: ":", Like: "LIKE", IsNotNull: "IS NOT NULL", Between: "BETWEEN", NotIN: "NOT IN", NotContains: "NOT CONTAINS",
 	NotContainsKey: "NOT CONTAINS KEY", IsNull: "IS NULL",
 }
@@ -303,6 +304,13 @@ func (r *Relation) String() string { return printed(func(p *printer) { p.relatio
 // relation writes a relation of WHERE.
 func (p *printer) relation(r *Relation) {
 	switch {
+	case r.Op == Or:
+		p.list(len(r.Either), " OR ", func(i int) { p.conjunction(r.Either[i]) })
+		return
+	case r.Op == Scores:
+		p.order(&Order{Column: r.Columns[0], BM25: r.Key, Call: true})
+		p.compared(GT, r.Value, nil)
+		return
 	case r.Index != nil:
 		p.words("expr(", r.Index.String(), ", ")
 		p.expr(r.Value)
@@ -388,7 +396,43 @@ func (p *printer) assignment(a *Assignment) {
 // where writes a WHERE clause, if there is one.
 func (p *printer) where(where []Relation) {
 	p.when(len(where) > 0, " WHERE ")
-	p.list(len(where), " AND ", func(i int) { p.relation(&where[i]) })
+	p.conjunction(where)
+}
+
+// conjunction writes relations that are joined by AND.
+func (p *printer) conjunction(list []Relation) {
+	p.list(len(list), " AND ", func(i int) {
+		enclosed := list[i].Op == Or && len(list) > 1
+		p.when(enclosed, "(")
+		p.relation(&list[i])
+		p.when(enclosed, ")")
+	})
+}
+
+func (p *printer) orders(list []Order) { p.list(len(list), ", ", func(i int) { p.order(&list[i]) }) }
+
+// order writes an entry of ORDER BY.
+func (p *printer) order(o *Order) {
+	ranking, query := "ANN", o.ANN
+	if o.BM25 != nil {
+		ranking, query = "BM25", o.BM25
+	}
+	switch {
+	case o.Fused != nil:
+		p.WriteString("RRF(")
+		p.orders(o.Fused)
+		p.WriteByte(')')
+	case o.Call:
+		p.words(ranking, "(", ident(o.Column), ", ")
+		p.expr(query)
+		p.WriteByte(')')
+	case query != nil:
+		p.words(ident(o.Column), " ", ranking, " OF ")
+		p.expr(query)
+	default:
+		p.WriteString(ident(o.Column))
+	}
+	p.when(o.Desc, " DESC")
 }
 
 // conditions writes an IF clause, if there is one.
@@ -443,14 +487,7 @@ func (s *Select) String() string {
 		p.when(len(s.GroupBy) > 0, " GROUP BY ")
 		p.list(len(s.GroupBy), ", ", func(i int) { p.selector(s.GroupBy[i]) })
 		p.when(len(s.OrderBy) > 0, " ORDER BY ")
-		p.list(len(s.OrderBy), ", ", func(i int) {
-			p.WriteString(ident(s.OrderBy[i].Column))
-			if ann := s.OrderBy[i].ANN; ann != nil {
-				p.WriteString(" ANN OF ")
-				p.expr(ann)
-			}
-			p.when(s.OrderBy[i].Desc, " DESC")
-		})
+		p.orders(s.OrderBy)
 		if s.PerPartitionLimit != nil {
 			p.WriteString(" PER PARTITION LIMIT ")
 			p.expr(s.PerPartitionLimit)

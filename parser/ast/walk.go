@@ -42,9 +42,7 @@ func Walk(s Statement, f func(Expr)) {
 		}
 		w.relations(s.Where)
 		w.all(s.GroupBy)
-		for i := range s.OrderBy {
-			w.expr(s.OrderBy[i].ANN)
-		}
+		w.orders(s.OrderBy)
 		w.expr(s.PerPartitionLimit)
 		w.expr(s.Limit)
 		w.expr(s.Timeout)
@@ -100,6 +98,18 @@ func (w walker) relations(list []Relation) {
 		w.expr(list[i].Key)
 		w.expr(list[i].Value)
 		w.all(list[i].Values)
+		for _, branch := range list[i].Either {
+			w.relations(branch)
+		}
+	}
+}
+
+// orders visits the queries in ORDER BY.
+func (w walker) orders(list []Order) {
+	for i := range list {
+		w.expr(list[i].ANN)
+		w.expr(list[i].BM25)
+		w.orders(list[i].Fused)
 	}
 }
 

@@ -24,8 +24,8 @@ type Options struct {
 	PageSize int
 	// PagingState continues after an earlier page; nil starts at the beginning.
 	PagingState []byte
-	// Peers knows which form of paging state the other nodes accept. It is nil if no other node can receive this node's paging states.
-	Peers PagingPeers
+	// Peers is nil if there are no other nodes.
+	Peers Peers
 	// Timestamp is the default timestamp of writes in microseconds, if HasTimestamp is set.
 	Timestamp    int64
 	HasTimestamp bool
@@ -45,6 +45,15 @@ type Options struct {
 	Mirror Mirror
 	// Sampler is nil unless the request is sampled to find hot partitions.
 	Sampler KeySampler
+}
+
+// Peers reports what the other nodes support, which may run older versions of Helenus.
+type Peers interface {
+	// TakeCassandraPages reports whether all other nodes are known to accept paging states in Cassandra's form. This matters because a client
+	// may send its paging state to any node.
+	TakeCassandraPages() bool
+	// CheckSearches returns an error for the client if a node can serve neither OR nor a ranking by words.
+	CheckSearches() error
 }
 
 // KeySampler learns the partition key of a statement that reads or writes one partition. The key is valid only during the call.

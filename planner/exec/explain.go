@@ -27,11 +27,12 @@ type Router interface {
 // explanation collects the result of EXPLAIN. It acts as both the Reader and the Sink of the explained statement. It thus sees the
 // statement's read request, and can count the rows that are read and returned.
 type explanation struct {
-	row.Iterator
 	of      *selecting
 	reader  Reader
 	analyze bool
 	notes   request.Notebook
+	// words holds the query of each ranking by words.
+	words []*request.Words
 
 	lines                      [][2]string
 	local                      bool
@@ -55,6 +56,9 @@ func explain(ctx context.Context, x Reader, p *planner.Plan, env *planner.Env, o
 	if len(e.lines) == 1 {
 		e.add("partitions", "0")
 	}
+	if e.words != nil {
+		e.addWords()
+	}
 	if e.analyze {
 		e.addCost(time.Since(begun))
 	}
@@ -70,7 +74,42 @@ func (e *explanation) add(name, value string) {
 }
 
 // Read implements Reader.
-func (e *explanation) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (_ row.Iterator, err error) {
+func (e *explanation) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
+	if len(e.lines) == 1 { // the reads of a hybrid search differ only in their rankings
+		e.addRead(rd, cl)
+	}
+	if w := rd.Words(); w != nil {
+		e.words = append(e.words, w)
+	}
+	if !e.analyze {
+		return nothing{}, nil
+	}
+	e.notes = rd.Notes
+	it, err := e.reader.Read(ctx, rd, cl)
+	return explainedRows{it, e}, err
+}
+
+// addWords lists the words of the rankings. With ANALYZE, it also says how many texts have each word.
+func (e *explanation) addWords() {
+	var list, totals []string
+	for _, w := range e.words {
+		s := w.Statistics()
+		totals = append(totals, fmt.Sprintf("%.0f with %.0f words", s.Texts, s.Length))
+		for i, word := range w.List {
+			if list = append(list, string(word)); e.analyze {
+				list[len(list)-1] += fmt.Sprintf(" (%.0f)", s.Having[i])
+			}
+		}
+	}
+	if e.analyze {
+		e.add("texts", strings.Join(totals, ", "))
+	}
+	if e.add("words", strings.Join(list, ", ")); e.analyze && e.local {
+		e.add("blocks skipped", fmt.Sprintf("%d of %d", e.cost.Blocks-e.cost.BlocksRead, e.cost.Blocks))
+	}
+}
+
+func (e *explanation) addRead(rd *request.Read, cl cql.Consistency) {
 	e.addIndexes(rd)
 	switch {
 	case rd.Keys != nil:
@@ -88,12 +127,6 @@ func (e *explanation) Read(ctx context.Context, rd *request.Read, cl cql.Consist
 		}
 		e.add("replicas", fmt.Sprintf("%d of %d for each, at %s", asked, replicas, cl))
 	}
-	if !e.analyze {
-		return nothing{}, nil
-	}
-	e.notes = rd.Notes
-	e.Iterator, err = e.reader.Read(ctx, rd, cl)
-	return e, err
 }
 
 func (e *explanation) addIndexes(rd *request.Read) {
@@ -103,8 +136,15 @@ func (e *explanation) addIndexes(rd *request.Read) {
 			*list = append(*list, name)
 		}
 	}
-	if n := rd.Nearest; n != nil {
-		note(&indexes, rd.Table.AttachedOn(n.Column, schema.TargetSimple).Name)
+	visit := func(c *schema.Column, x *schema.Index) {
+		if x != nil && len(rd.Keys) <= 1 {
+			note(&indexes, x.Name)
+		} else {
+			note(&filtered, c.Name)
+		}
+	}
+	for _, l := range e.of.lists {
+		note(&indexes, l.Index.Name)
 	}
 	// A classic secondary index is recorded here explicitly. The loop below finds indexes only through the filters. It would miss an index
 	// on a clustering column, whose restriction is not a filter.
@@ -113,6 +153,10 @@ func (e *explanation) addIndexes(rd *request.Read) {
 	}
 	for i := range rd.Filter {
 		f := &rd.Filter[i]
+		if f.Op == request.OpOr {
+			e.of.plan.Where.EachInOr(visit)
+			continue
+		}
 		x := f.IndexOf(rd.Table)
 		if rd.Index != nil {
 			if term, _ := request.IndexFilter(rd.Index, rd.Term); term.Column == f.Column && term.Op == f.Op {
@@ -121,13 +165,9 @@ func (e *explanation) addIndexes(rd *request.Read) {
 				x = nil
 			}
 		}
-		if x != nil && len(rd.Keys) <= 1 {
-			note(&indexes, x.Name)
-		} else {
-			note(&filtered, f.Column.Name)
-		}
+		visit(f.Column, x)
 	}
-	for _, f := range e.of.ownFilters {
+	for _, f := range request.Leaves(e.of.ownFilters) {
 		note(&filtered, f.Column.Name)
 	}
 	e.add("indexes", strings.Join(indexes, ", "))
@@ -145,8 +185,14 @@ func (e *explanation) addCost(took time.Duration) {
 	e.add("time", fmt.Sprintf("%.3f ms", took.Seconds()*1e3))
 }
 
+// explainedRows counts the rows of one read.
+type explainedRows struct {
+	row.Iterator
+	*explanation
+}
+
 // NextPartition implements row.Iterator.
-func (e *explanation) NextPartition() bool {
+func (e explainedRows) NextPartition() bool {
 	ok := e.Iterator.NextPartition()
 	if ok {
 		e.partitions++
@@ -155,7 +201,7 @@ func (e *explanation) NextPartition() bool {
 }
 
 // NextRow implements row.Iterator.
-func (e *explanation) NextRow() *row.Row {
+func (e explainedRows) NextRow() *row.Row {
 	r := e.Iterator.NextRow()
 	if r != nil {
 		e.rows++
@@ -164,7 +210,7 @@ func (e *explanation) NextRow() *row.Row {
 }
 
 // Close implements row.Iterator.
-func (e *explanation) Close() {
+func (e explainedRows) Close() {
 	e.Iterator.Close()
 	e.cost = e.notes.Cost()
 }

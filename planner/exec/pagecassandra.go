@@ -20,14 +20,6 @@ import (
 // In protocol v3 the numbers have fixed widths. The count for LIMIT takes four bytes, and the other three numbers take two bytes each. The
 // clustering is then a cell name in the format of Cassandra 2. Source: org.apache.cassandra.service.pager.PagingState.
 
-// PagingPeers reports which form of paging state the other nodes accept. This matters because a client may send its paging state to any
-// node.
-type PagingPeers interface {
-	// TakeCassandraPages reports whether all other nodes are known to accept paging states in Cassandra's form. Older versions of Helenus
-	// refuse that form.
-	TakeCassandraPages() bool
-}
-
 // mostCounted is the largest row count in a paging state of Cassandra's form that stands for a real limit. A higher count means that the
 // statement has no limit. For such a statement, Cassandra counts the remaining rows down from math.MaxInt32, and ends the result at 0.
 const mostCounted = 1 << 30

@@ -62,9 +62,8 @@ type selecting struct {
 	json    []byte
 	group   group
 	sorted  []sortRow
-	// These fields serve a vector search. The field "query" is the query vector. The field "farthest" is the lowest similarity among the
-	// rows that remained when the sort buffer was last trimmed to the limit. It is nil before the first trim.
-	query, farthest []byte
+	// lists has an element for each ranking of a ranked search.
+	lists []rankedList
 	// These fields track memory that is charged to the request. The field "fetched" covers the scratch buffer. The field "kept" covers the
 	// current group and the rows that are held for sorting.
 	fetched, kept ram.Tab
@@ -168,6 +167,11 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 	if err := s.plan.Check(s.env); err != nil {
 		return res, err
 	}
+	if (s.plan.Where.HasOr() || s.plan.Nearest.ByWords()) && s.opts.Peers != nil {
+		if err := s.opts.Peers.CheckSearches(); err != nil {
+			return res, err
+		}
+	}
 	if s.plan.Nearest != nil {
 		if cl, err = s.search(&res.Warnings); err != nil {
 			return res, err
@@ -186,7 +190,7 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 		}
 	}
 	res.Warnings = append(res.Warnings, s.plan.Warnings()...)
-	if s.plan.Sort != nil && s.plan.Nearest == nil && s.opts.PageSize > 0 && (some || s.plan.Group != nil) {
+	if s.plan.Sort != nil && s.opts.PageSize > 0 && (some || s.plan.Group != nil) {
 		return res, cql.Invalidf("Cannot page queries with both ORDER BY and a IN restriction on the partition key; " +
 			"you must either remove the ORDER BY or the IN and sort client side, or disable paging for this query")
 	}
@@ -200,6 +204,9 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 	}
 	if err := s.sink.Begin(s.columns); err != nil {
 		return res, err
+	}
+	if some && s.plan.Nearest != nil {
+		return res, s.rank(ctx, x, cl)
 	}
 	var it row.Iterator = nothing{}
 	if some {
@@ -314,9 +321,6 @@ func (s *selecting) prepareRead() (some bool, err error) {
 			return false, err
 		}
 	}
-	if p.Nearest != nil {
-		rd.Nearest = &request.Nearest{Column: p.Nearest.Column(), Query: s.query, Limit: s.limit}
-	}
 	if rd.Spans = p.AppendSpans(s.spans[:0], s.env); rd.Spans != nil {
 		s.spans = rd.Spans
 	}
@@ -324,7 +328,7 @@ func (s *selecting) prepareRead() (some bool, err error) {
 	// The statement's index hints rule out some indexes. A replica does not know the hints, and might use such an index for a filter. So
 	// the coordinator applies the affected filters itself.
 	if w.Table != s.table && w.Index == nil {
-		s.filterHere(func(f *request.Filter) bool { return f.IndexOf(s.table) != f.IndexOf(w.Table) })
+		s.filterHere(s.losesIndex)
 	}
 	if !rd.Narrow() {
 		rd.Notes = s.notes.Open()

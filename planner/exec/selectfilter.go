@@ -18,8 +18,10 @@ func (s *selecting) filterHere(take func(*request.Filter) bool) {
 			continue
 		}
 		s.ownFilters = append(s.ownFilters, f)
-		if i, found := slices.BinarySearch(rd.Columns, f.Column.ID); rd.Columns != nil && !found && !f.Column.IsPrimaryKey() {
-			rd.Columns = slices.Insert(slices.Clone(rd.Columns), i, f.Column.ID)
+		for _, leaf := range f.AppendLeaves(nil) {
+			if i, found := slices.BinarySearch(rd.Columns, leaf.Column.ID); rd.Columns != nil && !found && !leaf.Column.IsPrimaryKey() {
+				rd.Columns = slices.Insert(slices.Clone(rd.Columns), i, leaf.Column.ID)
+			}
 		}
 	}
 	if len(left) < len(rd.Filter) {
@@ -33,4 +35,13 @@ func (s *selecting) filtered(it row.Iterator) row.Iterator {
 		return it
 	}
 	return request.Matching(it, &s.read, s.ownFilters)
+}
+
+// losesIndex reports whether the statement's hints rule out an index that a replica might use for a filter.
+func (s *selecting) losesIndex(f *request.Filter) bool {
+	allowed := s.plan.Where.Table
+	if f.Op != request.OpOr {
+		return f.IndexOf(s.table) != f.IndexOf(allowed)
+	}
+	return slices.ContainsFunc(f.AppendLeaves(nil), func(leaf request.Filter) bool { return leaf.BranchIndex(s.table) != leaf.BranchIndex(allowed) })
 }

@@ -173,10 +173,7 @@ func (s *selecting) emit(in *planner.Input) error {
 		}
 	}
 	s.cells = cells
-	switch {
-	case p.Nearest != nil:
-		return s.keepNear(cells)
-	case p.Sort != nil:
+	if p.Sort != nil {
 		return s.keep(cells)
 	}
 	return s.send(cells)

@@ -11,7 +11,7 @@ type sortRow [][]byte
 
 // mergesPartitions reports whether the statement sorts the rows of several partitions by their clustering, as ORDER BY with IN does.
 func (s *selecting) mergesPartitions() bool {
-	return s.plan.Sort != nil && s.plan.Nearest == nil && s.plan.Group == nil
+	return s.plan.Sort != nil && s.plan.Group == nil
 }
 
 // This method returns two sizes in bytes. The result "values" is the total length of the row's values. The result "all" is the memory that
@@ -34,6 +34,12 @@ func (s *selecting) keep(cells [][]byte) error {
 	if err := s.kept.Take(all); err != nil {
 		return err
 	}
+	s.sorted = append(s.sorted, copyCells(cells, size))
+	return nil
+}
+
+// copyCells copies cells whose lengths add up to "size".
+func copyCells(cells [][]byte, size int) sortRow {
 	buf := make([]byte, 0, size)
 	r := make(sortRow, len(cells))
 	for i, c := range cells {
@@ -44,8 +50,7 @@ func (s *selecting) keep(cells [][]byte) error {
 		buf = append(buf, c...)
 		r[i] = buf[at:len(buf):len(buf)]
 	}
-	s.sorted = append(s.sorted, r)
-	return nil
+	return r
 }
 
 // trim sorts the kept rows and drops the rows beyond the limit.
@@ -58,10 +63,6 @@ func (s *selecting) trim() {
 	}
 	clear(s.sorted[s.limit:])
 	s.sorted, s.trimmedBytes = s.sorted[:s.limit], s.sortedBytes
-	if s.plan.Nearest != nil {
-		last := s.sorted[s.limit-1]
-		s.farthest = last[len(last)-1]
-	}
 }
 
 // emitSorted sorts the kept rows and sends them to the client, up to the limit. Source: SelectStatement.orderResults.

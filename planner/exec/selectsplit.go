@@ -39,7 +39,7 @@ const (
 // splitOf returns how to cut the read into pieces for several cores, or nil if the read should not be split.
 func (s *selecting) splitOf(x Reader, cl cql.Consistency) *request.Split {
 	p := s.plan
-	if s.opts.Cores == nil || s.read.Keys != nil || s.read.Indexed() || s.ownFilters != nil || p.Sort != nil || p.Nearest != nil || s.limit == 0 {
+	if s.opts.Cores == nil || s.read.Keys != nil || s.read.Indexed() || s.ownFilters != nil || p.Sort != nil || s.limit == 0 {
 		return nil
 	}
 	if p.Group == nil && len(s.filters) == 0 && min(s.limit, s.pageSize) < fewRows {

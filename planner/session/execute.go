@@ -22,7 +22,7 @@ func (h *Handler) heavy(st *statement) bool {
 	switch body := st.plan.Body.(type) {
 	case *planner.SelectPlan:
 		w := body.Where
-		return w.KeyRange || w.KeyIN() || w.Index != nil || len(body.Aggregates) > 0
+		return w.KeyRange || w.KeyIN() || w.Index != nil || len(body.Aggregates) > 0 || body.Nearest.ByWords()
 	case *planner.ModificationPlan:
 		return body.Serial()
 	case *planner.UsePlan:

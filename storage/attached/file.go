@@ -37,6 +37,8 @@ type part struct {
 	// primary keys, and holds a sample of the tokens. Both are nil in the files that older versions wrote.
 	Guide  *guide        `json:",omitempty"`
 	Tokens *tokenSamples `json:",omitempty"`
+	// Texts is set only in a part of an index of words.
+	Texts *textTotals `json:",omitempty"`
 	// The remaining fields are set only in a part of a vector index. Flat is true if a build tried a search graph for these vectors, and
 	// found that the graph would not speed up searches.
 	Vectors *shape      `json:",omitempty"`
@@ -136,6 +138,14 @@ func (f *File) Has(x *Index) bool {
 	}
 	_, ok := f.Indexes[x.signature]
 	return ok
+}
+
+// termParts returns the parts in which a search can look terms up. After an upgrade, they may have the form of an earlier version.
+func (f *File) termParts(x *Index) []part {
+	if parts, ok := f.Indexes[x.signature]; ok {
+		return parts
+	}
+	return f.Indexes[x.former]
 }
 
 // HasOnly reports whether the file has these indexes and no others. f may be nil.

@@ -8,6 +8,7 @@ package attached
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -22,10 +23,12 @@ type Index struct {
 	table *schema.Table
 	// signature is equal for indexes that have the same entries. It names the index in a File.
 	signature string
-	kind      kind
+	// former is the signature under which earlier versions stored an index of words, without the counts that a ranking needs.
+	former string
+	kind   kind
 }
 
-// kind is the data structure of an index: terms or vectors. request.Filter.IndexOf decides which operators an index serves.
+// kind is the data structure of an index: terms, words or vectors. request.Filter.IndexOf decides which operators an index serves.
 type kind interface {
 	// newMemory returns an empty in-memory index of this kind, for a memtable.
 	newMemory() memory
@@ -61,15 +64,24 @@ func Of(t *schema.Table) (list []*Index) {
 		x := &Index{Def: def, table: t, signature: signatureOf(def)}
 		if x.kind = (termKind{x}); c.Type.Kind == types.Vector {
 			x.kind = vectorKind{x}
+		} else if def.Ranks() {
+			x.kind, x.former = wordKind{x}, strings.TrimSuffix(x.signature, counted)
 		}
 		list = append(list, x)
 	}
 	return list
 }
 
+// counted ends the signature of an index of words.
+const counted = " counted"
+
 func signatureOf(def *schema.Index) string {
 	c := def.Column
-	return fmt.Sprintf("%q %s %d %d %s %v %v %v", c.Name, c.Type, partsOf(c.Type), c.DroppedAt, def.Target, def.Analysis, def.Attached, request.HasGrams(def))
+	s := fmt.Sprintf("%q %s %d %d %s %v %v %v", c.Name, c.Type, partsOf(c.Type), c.DroppedAt, def.Target, def.Analysis, def.Attached, request.HasGrams(def))
+	if def.Ranks() {
+		s += counted
+	}
+	return s
 }
 
 // partsOf counts the types nested in a type. The count grows when a user-defined type gets a new field.

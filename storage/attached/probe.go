@@ -2,6 +2,7 @@ package attached
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -17,34 +18,54 @@ type probe struct {
 	ranged bool
 	// count is the estimated number of index entries that the probe finds.
 	count int
+	// union is set in the probe of an OR, and holds a lookup for each branch. The field "index" is then one of their indexes, which finds
+	// partitions if any of them does.
+	union []*probe
+	// classic is set in a lookup in a classic index. Like a union, it has no spans.
+	classic *classicCursor
 }
 
 // maxProbes limits the index lookups for one filter. More lookups would hardly reduce the number of candidates.
 const maxProbes = 8
 
-// probesOf returns the index lookups that can serve the filters of a read.
-func probesOf(indexes []*Index, r *request.Read) (list []*probe) {
-	for i := range r.Filter {
-		f := &r.Filter[i]
+// probesOf returns the index lookups that can serve filters which are joined by AND. They are sorted by their cost.
+func (s *Search) probesOf(filters []request.Filter, inOr bool) (list []*probe) {
+	r := s.read
+	for i := range filters {
+		f := &filters[i]
 		def := f.IndexOf(r.Table)
-		if def == nil {
+		switch {
+		case f.Op == request.OpOr:
+			list = s.appendUnion(list, f)
+			continue
+		case def == nil && inOr:
+			list = s.appendClassic(list, f)
+			continue
+		case def == nil:
 			continue
 		}
-		x := match(indexes, def)
-		if x == nil {
+		x := match(s.sources.Indexes, def)
+		if x == nil || !s.sources.haveTerms(x) {
 			continue
 		}
 		if k := (termKind{x}); f.Op >= request.OpLT && f.Op <= request.OpGE {
 			list = k.narrow(list, f)
 		} else {
 			for _, spans := range k.spans(r, f) {
-				if request.HasGrams(def) {
+				if request.HasGrams(def) || def.Ranks() {
 					spans = append(spans, only(nil))
 				}
 				list = append(list, &probe{index: x, spans: spans})
 			}
 		}
 	}
+	for _, p := range list {
+		if p.spans != nil {
+			s.count(p)
+		}
+	}
+	// Prefer an index that finds rows to an index that finds partitions, because a partition may have any number of rows.
+	slices.SortStableFunc(list, func(a, b *probe) int { return cmp.Compare(a.weight(), b.weight()) })
 	return list
 }
 

@@ -25,6 +25,8 @@ type Sources struct {
 	// Files holds the index file of each SSTable that the read touches, or nil for an SSTable without one. The files are held open until
 	// Release.
 	Files []*File
+	// Classic holds the classic indexes, which can serve the branches of an OR.
+	Classic []*index.Index
 }
 
 // Release drops the references to the index files.
@@ -38,6 +40,12 @@ func (s *Sources) Release() {
 func (s *Sources) Have(x *Index) bool {
 	return !slices.ContainsFunc(s.Memtables, func(m *Memtable) bool { return !m.Has(x) }) &&
 		!slices.ContainsFunc(s.Files, func(f *File) bool { return !f.Has(x) })
+}
+
+// haveTerms is Have for a lookup of terms, which can also use the files of an earlier version.
+func (s *Sources) haveTerms(x *Index) bool {
+	return sliceutil.All(s.Memtables, func(m *Memtable) bool { return m.Has(x) }) &&
+		sliceutil.All(s.Files, func(f *File) bool { return f.Has(x) || f.Has(&Index{signature: x.former}) })
 }
 
 const (
@@ -77,6 +85,8 @@ type Search struct {
 	vectors *vectorReader
 	// vectorBytes is the memory that the read has been charged for the buffers of the vector reader.
 	vectorBytes int
+	// words is set once CountWords has succeeded.
+	words *wordQuery
 }
 
 // NewSearch plans the index search for a read of a range or of one partition. The search takes over the references to index files that the
@@ -93,8 +103,7 @@ func NewSearch(sources Sources, r *request.Read) *Search {
 	if a := r.After; a != nil {
 		s.start = index.Entry{Token: sources.Partitioner.Token(a.Key), Key: a.Key}
 	}
-	probes := slices.DeleteFunc(probesOf(sources.Indexes, r), func(p *probe) bool { return !sources.Have(p.index) })
-	if len(probes) == 0 && r.Nearest == nil || slices.Contains(sources.Files, nil) {
+	if slices.Contains(sources.Files, nil) {
 		return s
 	}
 	s.findWindows()
@@ -102,14 +111,9 @@ func NewSearch(sources Sources, r *request.Read) *Search {
 		return s
 	}
 	s.usable = true
-	for _, p := range probes {
-		s.count(p)
-	}
-	// Prefer an index that finds rows to an index that finds partitions, because a partition may have any number of rows.
-	slices.SortStableFunc(probes, func(a, b *probe) int { return cmp.Compare(a.weight(), b.weight()) })
-	if len(probes) > 0 && s.err == nil {
+	if probes := s.probesOf(r.Filter, false); len(probes) > 0 && s.err == nil {
 		s.driver = probes[0]
-		s.others = slices.DeleteFunc(probes[1:], func(p *probe) bool { return p.index.ofPartition() || s.driver.index.ofPartition() })
+		s.others = slices.DeleteFunc(probes[1:], func(p *probe) bool { return !p.sifts() || s.driver.index.ofPartition() })
 	}
 	return s
 }
@@ -171,7 +175,7 @@ func (s *Search) windowRows() (n int) {
 func (s *Search) count(p *probe) {
 	p.count += sliceutil.Sum(s.sources.Memtables, func(m *Memtable) int { return s.termMemory(m, p).count(p.spans) })
 	for i, f := range s.sources.Files {
-		parts, w := f.Indexes[p.index.signature], s.windows[i]
+		parts, w := f.termParts(p.index), s.windows[i]
 		s.guard(f, func() {
 			for j := range parts {
 				if x := &parts[j]; x.End > w[0] && x.First < w[1] {
@@ -183,9 +187,9 @@ func (s *Search) count(p *probe) {
 }
 
 // termMemory returns a memtable's index for a probe. If the index has just been dropped, it fails the search and returns an empty index.
-func (s *Search) termMemory(m *Memtable, p *probe) *termMemory {
+func (s *Search) termMemory(m *Memtable, p *probe) dictionary {
 	if f := m.of(p.index); f != nil {
-		return f.memory.(*termMemory)
+		return f.memory.(dictionary)
 	}
 	s.err = ErrDropped
 	return &termMemory{termKind: termKind{p.index}}
@@ -199,7 +203,7 @@ func (s *Search) rows() (n int) {
 		n += entries
 	}
 	for i, f := range s.sources.Files {
-		for _, x := range f.Indexes[s.driver.index.signature] {
+		for _, x := range f.termParts(s.driver.index) {
 			if w := s.windows[i]; x.End > w[0] && x.First < w[1] {
 				n += int(x.End - x.First)
 			}
@@ -213,6 +217,8 @@ func (s *Search) Worthwhile() bool {
 	switch p, r := s.driver, s.read; {
 	case p == nil || r.Reversed:
 		return false
+	case p.hasClassic():
+		return r.Keys == nil
 	case r.Keys != nil && !p.spansOneTerm():
 		return !p.index.ofPartition() && p.count < scanCost*s.windowRows()
 	case p.count <= 8*pageSize:
@@ -234,7 +240,13 @@ func (s *Search) expected() float64 {
 	return n
 }
 
-func (p *probe) spansOneTerm() bool { return len(p.spans) == 1 && p.spans[0].isPoint() }
+// spansOneTerm reports whether each lookup of a probe is for one term. A lookup of a word also has the empty term.
+func (p *probe) spansOneTerm() bool {
+	if p.union != nil {
+		return sliceutil.All(p.union, (*probe).spansOneTerm)
+	}
+	return len(p.spans) == 1 && p.spans[0].isPoint() || p.index.Def.Ranks()
+}
 
 // OfPartition reports whether the candidates are partitions.
 func (s *Search) OfPartition() bool { return s.driver.index.ofPartition() }
@@ -243,7 +255,7 @@ func (s *Search) OfPartition() bool { return s.driver.index.ofPartition() }
 func (s *Search) Used() []*Index { return s.used }
 
 func (s *Search) use(x *Index) {
-	if !slices.Contains(s.used, x) {
+	if Find(s.used, x.Def.Name) == nil {
 		s.used = append(s.used, x)
 	}
 }
@@ -255,14 +267,16 @@ func (s *Search) sift(p *probe, tested int) {
 	if s.err = cmp.Or(s.err, s.paid.Take(8*len(into.words))); s.err != nil {
 		return
 	}
-	for _, m := range s.sources.Memtables {
-		s.termMemory(m, p).prints(p.spans, into)
-	}
-	for i, f := range s.sources.Files {
-		s.guard(f, func() { s.terms.addPrints(f, p, s.windows[i][0], s.windows[i][1], into) })
+	for _, p := range p.lookups() {
+		for _, m := range s.sources.Memtables {
+			s.termMemory(m, p).prints(p.spans, into)
+		}
+		for i, f := range s.sources.Files {
+			s.guard(f, func() { s.terms.addPrints(f, p, s.windows[i][0], s.windows[i][1], into) })
+		}
+		s.use(p.index)
 	}
 	s.sieves = append(s.sieves, into)
-	s.use(p.index)
 }
 
 func (s *Search) lastShard() int {
@@ -282,13 +296,35 @@ func (s *Search) open() {
 		s.last = s.start
 		s.findWindows()
 	}
-	for _, m := range s.sources.Memtables {
-		s.cursors.add(&memoryCursor{termMemory: s.termMemory(m, p), search: s, spans: p.spans, shard: shardOf(s.start), from: s.start})
-	}
-	for i, f := range s.sources.Files {
-		s.cursors.add(&fileCursor{rows: f.rowMap(), search: s, spans: p.spans, parts: f.Indexes[p.index.signature], at: s.windows[i][0], end: s.windows[i][1]})
+	for _, p := range p.lookups() {
+		s.addCursors(p)
 	}
 	heap.Init(&s.cursors)
+}
+
+// cursorBytes is the memory of a cursor, without what it reads.
+const cursorBytes = 2 << 10
+
+func (s *Search) addCursors(p *probe) {
+	if c := p.classic; c != nil {
+		if s.start.Clustering != nil {
+			c.load(s.start, true)
+		}
+		s.cursors.add(c)
+		return
+	}
+	if s.driver.union != nil { // an OR may have many branches
+		s.err = cmp.Or(s.err, s.paid.Take(cursorBytes*(len(s.sources.Memtables)+len(s.sources.Files))+min(2*p.count, 128<<10)))
+	}
+	if s.err != nil {
+		return
+	}
+	for _, m := range s.sources.Memtables {
+		s.cursors.add(s.termMemory(m, p).cursor(s, p.spans))
+	}
+	for i, f := range s.sources.Files {
+		s.cursors.add(&fileCursor{rows: f.rowMap(), search: s, spans: p.spans, parts: f.termParts(p.index), at: s.windows[i][0], end: s.windows[i][1]})
+	}
 }
 
 // Page appends the next candidates to dst. It appends nothing once all candidates have been returned. Call it only if Worthwhile is true.
@@ -298,7 +334,9 @@ func (s *Search) Page(dst []index.Entry) ([]index.Entry, error) {
 	if limit := s.read.RowLimit; limit > 0 {
 		size = min(size, max(limit+1, s.yielded))
 	}
-	s.use(s.driver.index)
+	for _, p := range s.driver.lookups() {
+		s.use(p.index)
+	}
 	for len(s.others) > 0 && s.others[0].count <= candidateCost*min(s.driver.count, s.yielded+size) {
 		s.sift(s.others[0], s.driver.count)
 		s.others = s.others[1:]

@@ -249,6 +249,12 @@ func (r *termReader) entries(spans []span) (sum int) {
 func (r *termReader) each(spans []span, one func(id uint32), many func(*roaring.Bitmap)) {
 	for _, in := range spans {
 		for ok := !r.Guide.excludes(in) && r.seek(in.low); ok && !in.endsBefore(r.term()); ok = !in.isPoint() && r.next() {
+			if r.Texts != nil {
+				list := new(postings)
+				list.openStored(r.terms.pages, r.list())
+				list.each(one)
+				continue
+			}
 			if r.count == 1 {
 				one(r.only)
 				continue
@@ -386,7 +392,7 @@ func (p *part) mayHave(spans []span) bool {
 // addPrints adds rows to the given Bloom filter, by the hashes of their primary keys. It adds the rows that the lookup p finds in the file
 // f. Index parts that lie outside the row ids [first, end) are skipped.
 func (r *termReader) addPrints(f *File, p *probe, first, end uint32, into *sieve) {
-	rows, parts := f.rowMap(), f.Indexes[p.index.signature]
+	rows, parts := f.rowMap(), f.termParts(p.index)
 	var ids, prints [batchRows]uint32
 	for i := range parts {
 		x := &parts[i]

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/internal/slab"
 )
@@ -14,6 +15,14 @@ import (
 // shardBits is the number of token bits that choose the shard of a memtable's index. With shards, writers rarely contend for a lock, and a
 // search has to sort only one shard at a time.
 const shardBits = 3
+
+// dictionary is an index of a memtable in which terms can be looked up.
+type dictionary interface {
+	memory
+	count(spans []span) int
+	prints(spans []span, into *sieve)
+	cursor(s *Search, spans []span) cursor
+}
 
 // termMemory is the term index of a memtable.
 type termMemory struct {
@@ -139,6 +148,10 @@ func (m *termMemory) prints(spans []span, into *sieve) {
 	}
 }
 
+func (m *termMemory) cursor(s *Search, spans []span) cursor {
+	return &memoryCursor{termMemory: m, search: s, spans: spans, shard: shardOf(s.start), from: s.start}
+}
+
 // memoryCursor yields the rows that one index lookup finds in the index of a memtable.
 type memoryCursor struct {
 	*termMemory
@@ -161,17 +174,20 @@ type foundEntry struct {
 
 func (c *memoryCursor) next() (p position, ok bool) {
 	for {
-		for len(c.found) > 0 {
-			p, c.found = stored(c.chunks.At(c.found[0].at)), c.found[1:]
-			if c.search.sieves.pass(p.print) && index.Compare(c.table, p.Entry, c.search.start) >= 0 {
-				return p, true
-			}
-		}
-		if c.shard > c.search.lastShard() {
-			return p, false
+		if p, ok = c.search.takeFound(&c.found, c.chunks); ok || c.shard > c.search.lastShard() {
+			return p, ok
 		}
 		c.gather()
 	}
+}
+
+// takeFound removes entries from the start of a list, up to the first one that is a candidate.
+func (s *Search) takeFound(list *[]foundEntry, chunks slab.Chunks) (p position, ok bool) {
+	for len(*list) > 0 && !ok {
+		p, *list = stored(chunks.At((*list)[0].at)), (*list)[1:]
+		ok = s.sieves.pass(p.print) && index.Compare(s.read.Table, p.Entry, s.start) >= 0
+	}
+	return p, ok
 }
 
 // gather loads the cursor's next entries into c.found. The entries of a single term are already in order, so they are loaded one page at a
@@ -199,11 +215,15 @@ func (c *memoryCursor) gather() {
 		c.shard++
 	}
 	if !point {
-		slices.SortFunc(c.found, func(a, b foundEntry) int {
-			if a.prefix != b.prefix {
-				return cmp.Compare(a.prefix, b.prefix)
-			}
-			return index.Compare(c.table, stored(c.chunks.At(a.at)).Entry, stored(c.chunks.At(b.at)).Entry)
-		})
+		sortFound(c.table, c.found, c.chunks)
 	}
+}
+
+func sortFound(t *schema.Table, list []foundEntry, chunks slab.Chunks) {
+	slices.SortFunc(list, func(a, b foundEntry) int {
+		if a.prefix != b.prefix {
+			return cmp.Compare(a.prefix, b.prefix)
+		}
+		return index.Compare(t, stored(chunks.At(a.at)).Entry, stored(chunks.At(b.at)).Entry)
+	})
 }

@@ -32,7 +32,7 @@ const (
 	V9  Version = 9  // encrypted files (storage/crypt)
 	V10 Version = 10 // change feeds in the metadata log, and their notices (storage/notice)
 	V11 Version = 11 // change feeds with altered tables, chosen columns, a topic prefix, expiries or exact keys
-	V12 Version = 12 // joint moves in the metadata log (cluster/metadata/joint.go), and records of single repairs
+	V12 Version = 12 // joint moves in the metadata log (cluster/metadata/joint.go), records of single repairs, and analyzers other than STANDARD
 
 	// Newest is the latest version that this program knows.
 	Newest = V12

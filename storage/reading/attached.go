@@ -24,8 +24,10 @@ type attachedRead struct {
 	read   *request.Read
 	store  *table.Store
 	search *attached.Search
-	// This is the iterator over the row that a vector search has read most recently.
+	// This is the iterator over the row that a ranked search has read most recently.
 	near row.Iterator
+	// ranked is set if the candidates are the best rows of a ranking.
+	ranked bool
 }
 
 // readAttached returns the live rows that match a read's filter, using a storage-attached or SASI index if it can. If no index is ready or
@@ -40,7 +42,15 @@ func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.S
 		}
 	}
 	a := &attachedRead{ctx: ctx, reader: rd, read: r, store: st}
-	it, err := a.candidates()
+	if r.Words() != nil {
+		return a.bestTexts()
+	}
+	return a.matches(a.candidates())
+}
+
+// matches returns the live rows among the candidates that match the read's filter. If the candidates are nil, it tests all rows.
+func (a *attachedRead) matches(it row.Iterator, err error) (row.Iterator, error) {
+	ctx, rd, r, st := a.ctx, a.reader, a.read, a.store
 	if it == nil && a.search != nil {
 		a.search.Close()
 	}
@@ -79,6 +89,12 @@ func (a *attachedRead) candidates() (row.Iterator, error) {
 		return nil, err
 	}
 	a.search = attached.NewSearch(sources, r)
+	return a.find(sources)
+}
+
+// find returns the rows that a.search finds, or nil.
+func (a *attachedRead) find(sources attached.Sources) (row.Iterator, error) {
+	rd, r := a.reader, a.read
 	defer a.noteDamage(sources)
 	if r.Nearest != nil {
 		found, ok, err := a.search.Nearest(a.matching)
@@ -88,6 +104,7 @@ func (a *attachedRead) candidates() (row.Iterator, error) {
 		case err != nil:
 			return nil, err
 		case ok:
+			a.ranked = true
 			return rd.newIndexScan(a.ctx, r, a.store, &nearest{a, found}), nil
 		}
 	}
@@ -239,8 +256,7 @@ func (s *searched) close() {
 	s.end()
 }
 
-// This type supplies the candidate rows of a vector search, which are the rows with the most similar vectors. It implements the interface
-// "candidates".
+// This type supplies the candidate rows of a ranked search. It implements the interface "candidates".
 type nearest struct {
 	*attachedRead
 	left []index.Entry

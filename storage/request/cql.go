@@ -111,6 +111,10 @@ func (p *cqlPrinter) term(c *schema.Column, operator string, v []byte, values ..
 // This method adds a filter's condition to the text. For CONTAINS and similar operators, the value is printed with the type of the
 // collection's elements.
 func (p *cqlPrinter) filter(f *Filter) {
+	if f.Op == OpOr {
+		p.either(f.Either)
+		return
+	}
 	elems := f.Column.Type.Elems
 	switch f.Op {
 	case OpContains, OpNotContains:
@@ -128,6 +132,20 @@ func (p *cqlPrinter) filter(f *Filter) {
 	default:
 		p.term(f.Column, operators[f.Op], f.Value, f.Values...)
 	}
+}
+
+// either adds the branches of an OR.
+func (p *cqlPrinter) either(branches [][]Filter) {
+	p.add(p.joint, "(")
+	p.joint = ""
+	for _, branch := range branches {
+		for i := 0; i < len(branch) && len(p.b) <= maxCQL; i++ {
+			p.filter(&branch[i])
+		}
+		p.joint = " OR "
+	}
+	p.add(")")
+	p.joint = " AND "
 }
 
 // element adds "column CONTAINS value".

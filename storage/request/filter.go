@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -14,6 +15,9 @@ import (
 // be nil if the partition has no such row. A missing value never matches. A non-frozen collection can match only with an operator that
 // tests its elements.
 func (f *Filter) Match(t *schema.Table, key []byte, static, r *row.Row) bool {
+	if f.Op == OpOr {
+		return slices.ContainsFunc(f.Either, func(branch []Filter) bool { return matchAll(branch, t, key, static, r) })
+	}
 	var of *row.Row
 	switch f.Column.Kind {
 	case schema.PartitionKey:
@@ -56,6 +60,9 @@ func (f *Filter) Match(t *schema.Table, key []byte, static, r *row.Row) bool {
 
 // OfPartition reports whether the filter depends only on the partition key or on a static column, and so not on single rows.
 func (f *Filter) OfPartition() bool {
+	if f.Op == OpOr {
+		return sliceutil.All(f.AppendLeaves(nil), func(leaf Filter) bool { return leaf.OfPartition() })
+	}
 	return f.Column.Kind == schema.PartitionKey || f.Column.Kind == schema.Static
 }
 
@@ -93,6 +100,11 @@ const fewValues = 8
 
 // sort sorts a long list of IN or NOT IN values, so that many rows can be matched against it quickly.
 func (f *Filter) sort() {
+	if f.Op == OpOr {
+		f.Either = sliceutil.Map(f.Either, func(branch []Filter) []Filter {
+			return sliceutil.Map(branch, func(g Filter) Filter { g.sort(); return g })
+		})
+	}
 	if (f.Op == OpIN || f.Op == OpNotIN) && len(f.Values) > fewValues {
 		f.Values, f.sorted = slices.DeleteFunc(slices.Clone(f.Values), func(v []byte) bool { return v == nil }), true
 		slices.SortFunc(f.Values, f.Column.Type.Compare)

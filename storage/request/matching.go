@@ -85,7 +85,8 @@ func (f *filtered) NextPartition() bool {
 		if !f.match(f.ofPartition, nil) {
 			continue
 		}
-		if len(f.ofRow) == 0 {
+		// An OR may hold by the static row alone. The partition then matches even if it has no rows.
+		if len(f.ofRow) == 0 || f.ofRow[0].Op == OpOr && matchAll(f.ofRow, f.read.Table, f.key, f.static, nil) {
 			return true
 		}
 		if f.ahead = f.next(); f.ahead != nil {

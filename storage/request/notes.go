@@ -19,6 +19,8 @@ type Cost struct {
 	// Indexes names the indexes that the replica has searched. Candidates counts the rows or partitions that it has read for them.
 	Indexes    []string
 	Candidates int
+	// Blocks counts the blocks of index entries that the words of a ranking have, and BlocksRead those that were not skipped.
+	Blocks, BlocksRead int
 }
 
 // Notebook receives the notes of one read. The zero value discards them.
@@ -57,6 +59,11 @@ func (b Notebook) Used(name string) {
 
 // Candidates records that an index has found the given number of further rows or partitions.
 func (b Notebook) Candidates(count int) { b.write(func(n *Notes) { n.cost.Candidates += count }) }
+
+// Blocks adds to Cost.Blocks and Cost.BlocksRead.
+func (b Notebook) Blocks(all, read int) {
+	b.write(func(n *Notes) { n.cost.Blocks, n.cost.BlocksRead = n.cost.Blocks+all, n.cost.BlocksRead+read })
+}
 
 // Cost returns the index work that has been recorded for the read so far. Call it before Take.
 func (b Notebook) Cost() (c Cost) {

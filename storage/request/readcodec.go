@@ -6,6 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -20,10 +21,12 @@ import (
 //	slices  if readSlices: count, then each as package row encodes it
 //	columns if readColumns: count, ids
 //	after   if readAfter: key with its length; values if readClustering
-//	filter  if readFilter: count, then each: column, operator byte, key and value as values, values
+//	filter  if readFilter: count, then each: column, operator byte, key and value as values, values.
+//	        An OR has 0 as its column, the operator byte, the count of its branches, and each branch as a list of filters.
 //	index   if readIndex: its name and the term, with their lengths
 //	parts   if readParts: MaxBytes; the count of Within, then two bounds for each
 //	refuse  if readRefuse: RefuseAbove
+//	words   if readWords: 1 if all words are needed, else 0; the words as values
 //
 // Earlier versions refuse a read with the flag readParts. The flag readNearest says that the last filter encodes Read.Nearest. A version
 // that does not know this flag treats that filter as the condition that the row has a vector.
@@ -42,6 +45,7 @@ const (
 	readParts
 	readAllTombstones
 	readRefuse
+	readWords
 
 	boundOpen      = 1
 	boundInclusive = 2
@@ -82,6 +86,9 @@ func AppendRead(dst []byte, r *Read) []byte {
 	if r.RefuseAbove > 0 {
 		flags |= readRefuse
 	}
+	if r.Words() != nil {
+		flags |= readWords
+	}
 	dst = binary.AppendVarint(binary.AppendUvarint(dst, flags), r.Now)
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(r.RowLimit)), uint64(r.PartitionLimit))
 	if r.Keys != nil {
@@ -110,12 +117,7 @@ func AppendRead(dst []byte, r *Read) []byte {
 		}
 	}
 	if filters != nil {
-		dst = binary.AppendUvarint(dst, uint64(len(filters)))
-		for i := range filters {
-			f := &filters[i]
-			dst = append(binary.AppendUvarint(dst, uint64(f.Column.ID)), byte(f.Op))
-			dst = row.AppendValues(row.AppendValues(dst, [][]byte{f.Key, f.Value}), f.Values)
-		}
+		dst = appendFilters(dst, filters)
 	}
 	if r.Index != nil {
 		dst = appendBytes(appendBytes(dst, []byte(r.Index.Name)), r.Term)
@@ -129,17 +131,40 @@ func AppendRead(dst []byte, r *Read) []byte {
 	if r.RefuseAbove > 0 {
 		dst = binary.AppendUvarint(dst, uint64(r.RefuseAbove))
 	}
+	if w := r.Words(); w != nil {
+		dst = row.AppendValues(types.AppendBool(dst, w.All), w.List)
+	}
+	return dst
+}
+
+func appendFilters(dst []byte, filters []Filter) []byte {
+	dst = binary.AppendUvarint(dst, uint64(len(filters)))
+	for i := range filters {
+		f := &filters[i]
+		if f.Op != OpOr {
+			dst = append(binary.AppendUvarint(dst, uint64(f.Column.ID)), byte(f.Op))
+			dst = row.AppendValues(row.AppendValues(dst, [][]byte{f.Key, f.Value}), f.Values)
+			continue
+		}
+		dst = binary.AppendUvarint(append(dst, 0, byte(OpOr)), uint64(len(f.Either)))
+		for _, branch := range f.Either {
+			dst = appendFilters(dst, branch)
+		}
+	}
 	return dst
 }
 
 // HasParts reports whether a read sets the field Within or MaxBytes. Nodes that run older versions do not know these fields.
 func (r *Read) HasParts() bool { return r.Within != nil || r.MaxBytes > 0 }
 
-// Clone returns a deep copy, for callers that keep the read after the call. It shares the table and the notes.
+// Clone returns a deep copy, for callers that keep the read after the call. It shares the table, the notes and the words of a ranking.
 func (r *Read) Clone() (*Read, error) {
 	out, err := DecodeRead(AppendRead(make([]byte, 0, 128), r), func(schema.UUID) *schema.Table { return r.Table })
 	if err == nil {
 		out.Notes, out.Memory, out.Task, out.Cost = r.Notes, r.Memory, r.Task, r.Cost
+		if w := r.Words(); w != nil {
+			out.Nearest.Words = w
+		}
 	}
 	return out, err
 }
@@ -215,10 +240,7 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 		}
 	}
 	if has(readFilter) {
-		r.Filter = make([]Filter, d.count())
-		for i := range r.Filter {
-			d.filter(&r.Filter[i])
-		}
+		r.Filter = d.filters(0)
 	}
 	if has(readNearest) && !d.Bad {
 		d.nearest(r)
@@ -234,6 +256,9 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 	}
 	if has(readRefuse) {
 		r.RefuseAbove = d.limit()
+	}
+	if has(readWords) {
+		d.words(r)
 	}
 	if d.Bad || len(d.B) > 0 {
 		return nil, row.ErrEncoding
@@ -286,12 +311,41 @@ func (d *readDecoder) nearest(r *Read) {
 		return
 	}
 	f := r.Filter[last]
-	r.Filter, r.Nearest = r.Filter[:last], &Nearest{f.Column, f.Key, int(min(binary.BigEndian.Uint32(f.Values[0]), maxReadList))}
+	r.Filter, r.Nearest = r.Filter[:last], &Nearest{Column: f.Column, Query: f.Key, Limit: int(min(binary.BigEndian.Uint32(f.Values[0]), maxReadList))}
 }
 
-func (d *readDecoder) filter(f *Filter) {
+func (d *readDecoder) words(r *Read) {
+	w := &Words{All: d.Byte() == 1, List: d.Values(nil, schema.MaxSearchTerms)}
+	if r.Nearest == nil || r.Nearest.Limit == 0 || len(w.List) == 0 {
+		d.Fail()
+		return
+	}
+	r.Nearest.Words = w
+}
+
+// maxOrDepth limits how deeply the filters of a peer's read are nested. The parser allows fewer brackets than that.
+const maxOrDepth = 64
+
+// filters reads a list of filters that lies within so many ORs. Its lists grow as they are read, because their counts could claim the same
+// bytes at each depth.
+func (d *readDecoder) filters(depth int) []Filter {
+	list := []Filter{}
+	for n := d.count(); n > 0 && !d.Bad; n-- {
+		list = append(list, Filter{})
+		d.filter(&list[len(list)-1], depth)
+	}
+	return list
+}
+
+func (d *readDecoder) filter(f *Filter, depth int) {
 	f.Column = d.table.ByID[schema.ColumnID(d.Uvarint())]
-	f.Op = Op(d.Byte())
+	if f.Op = Op(d.Byte()); f.Op == OpOr && depth < maxOrDepth {
+		for n := d.count(); n > 0 && !d.Bad; n-- {
+			f.Either = append(f.Either, d.filters(depth+1))
+		}
+		f.Column = nil
+		return
+	}
 	pair := d.Values(nil, 2)
 	f.Values = d.Values(nil, maxReadList)
 	if f.Column == nil || len(pair) != 2 || f.Op > OpAnalyzed {

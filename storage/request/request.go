@@ -75,7 +75,7 @@ type Read struct {
 	Picker *row.Picker
 	// Filter drops the rows and partitions that do not match every term.
 	Filter []Filter
-	// Nearest, if set, lets a replica leave out all rows but those with the most similar vectors.
+	// Nearest, if set, lets a replica leave out all rows but the best of a ranking.
 	Nearest *Nearest
 	// Index, if set, is the classic secondary index that finds the rows. Other kinds of index are not named here, because a replica
 	// chooses them itself, based on the field Filter.
@@ -125,12 +125,14 @@ type Read struct {
 	Tally *Tally
 }
 
-// Nearest asks for the rows whose vectors are most similar to Query. Limit is the number of rows wanted. The rows are returned in the
-// usual order, not by similarity, and the result may have additional rows.
+// Nearest asks for the best rows of a ranking: those whose vectors are most similar to Query, or whose texts match Words best. Limit is the
+// number of rows wanted. The rows are returned in the usual order, not by rank, and the result may have additional rows.
 type Nearest struct {
 	Column *schema.Column
 	Query  []byte
 	Limit  int
+	// Words is nil in a vector search.
+	Words *Words
 }
 
 // RepairState selects data by whether a repair has marked them as present on all replicas.
@@ -196,6 +198,7 @@ const (
 	OpNotMapEntry // the map has another value than Value at key Key
 	OpLike        // Value is a pattern, with % at its ends
 	OpAnalyzed    // see Analyzed
+	OpOr          // see Filter.Either
 )
 
 // Filter is one term of a row filter. It can test a column of any kind, and compares values in the order of the column's type. A missing
@@ -206,6 +209,8 @@ type Filter struct {
 	Key    []byte
 	Value  []byte
 	Values [][]byte
+	// Either holds the branches of an OR, which matches if all filters of some branch do. An OR has no Column.
+	Either [][]Filter
 	sorted bool // Values are in order, and none is nil
 }
 
@@ -221,7 +226,7 @@ func (r *Read) ColumnsWith(filters []Filter) []schema.ColumnID {
 	if r.Columns == nil {
 		return nil
 	}
-	all := sliceutil.Append(slices.Clone(r.Columns), filters, func(f Filter) schema.ColumnID { return f.Column.ID })
+	all := sliceutil.Append(slices.Clone(r.Columns), Leaves(filters), func(f Filter) schema.ColumnID { return f.Column.ID })
 	slices.Sort(all)
 	return all
 }

@@ -8,8 +8,11 @@ import (
 )
 
 // IndexOf returns a storage-attached or SASI index that can find the rows which match the filter, or nil. It also accepts filters that a
-// statement may use only with ALLOW FILTERING.
+// statement may use only with ALLOW FILTERING. For an OR it returns one of the indexes, if each branch has one.
 func (f *Filter) IndexOf(t *schema.Table) *schema.Index {
+	if f.Op == OpOr {
+		return f.indexOfBranches(t)
+	}
 	for _, x := range t.Indexes {
 		if !x.IsClassic() && x.Column.ID == f.Column.ID && f.isServedBy(t, x) {
 			return x

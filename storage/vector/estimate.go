@@ -38,6 +38,8 @@ const roundingMargin = 2
 // bound converts the squared distance of two codes into a score that the true one hardly ever exceeds. "length" is the length of the query.
 func (g *Graph) bound(squared, length float64) float32 {
 	// Rounding also adds 1/6 per element to the squared distance on average. Clipping can only make the distance smaller.
+	// The elements of the padding are all rounded in the same direction, so their errors add up.
+	squared -= 2 * math.Sqrt(codeLanes) * g.Quantizer.padding(g.Set.Metric)
 	d := max(math.Sqrt(max(squared-float64(g.Set.CodeSize())/3, 0))-roundingMargin, 0) / float64(g.Quantizer.Scale)
 	switch longest := float64(g.Quantizer.Longest); g.Set.Metric {
 	case Euclidean:

@@ -141,7 +141,7 @@ func (w *walker) pointOf(at uint32) point {
 // the query lies far from all vectors of the set. They are also used if the metric is DotProduct and the set's vectors differ widely in
 // length.
 func (w *walker) query(v []float32) point {
-	if z := w.Quantizer; z != nil && (w.Set.Metric != DotProduct || z.Center[w.codeSize-1]*z.Scale < 4) {
+	if z := w.Quantizer; z != nil && z.codesQueries(w.Set.Metric) {
 		w.lifted, w.code = slices.Grow(w.lifted[:0], w.codeSize)[:w.codeSize], slices.Grow(w.code[:0], w.codeSize)[:w.codeSize]
 		if z.lift(w.lifted, v, w.Set.Metric, true); z.encode(w.code, w.lifted) {
 			return point{code: w.code}

@@ -57,6 +57,24 @@ func (z *Quantizer) lift(dst, v []float32, m Metric, query bool) {
 	}
 }
 
+// padding returns the mean length of the elements that lift adds to a stored vector, in the unit of the codes. A query has no such elements,
+// so it lies that much further from the vectors than they lie from each other.
+func (z *Quantizer) padding(m Metric) float64 {
+	if m != DotProduct {
+		return 0
+	}
+	return float64(z.Center[len(z.Center)-1]*z.Scale) * math.Sqrt(codeLanes)
+}
+
+// maxPadding is the largest padding, as a share of Quantizer.Longest, with which queries get codes. It lets the longest vector be a quarter
+// longer than the usual one. A model that computes with 16 bits stays far below that.
+const maxPadding = 0.6
+
+// codesQueries reports whether the code of a query can rank the stored vectors. The query's missing padding must not be clipped.
+func (z *Quantizer) codesQueries(m Metric) bool {
+	return z.padding(m) <= min(maxPadding*float64(z.Longest*z.Scale), maxCode*math.Sqrt(codeLanes))
+}
+
 func isFinite(x float32) bool { return math.Abs(float64(x)) <= math.MaxFloat32 }
 
 // encode writes the quantized code for a vector that Quantizer.lift has transformed. It reports whether the code approximates the vector

@@ -1,7 +1,6 @@
 package coordinator
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -204,13 +203,7 @@ func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind by
 	}
 	switch kind {
 	case AskMatches:
-		it, err := r.Read(ctx, rd)
-		if err != nil {
-			return dst, err
-		}
-		b, err := answer.AppendRows(dst, rd, it)
-		// An iterator that was refused memory may end without an error, so the memory account is checked too.
-		return b, cmp.Or(rd.Memory.Err(), err)
+		return replyMatches(ctx, r, dst, rd)
 	case AskDigest:
 		b, err := r.Answer(ctx, nil, rd)
 		d := answer.DigestOf(b)

@@ -95,7 +95,7 @@ func (c *Coordinator) startGather(ctx context.Context, p *ring.Placement, rd *re
 	g.mu.Lock()
 	g.chooseLocked()
 	fresh := g.assignLocked(func(*piece) int { return g.need })
-	// A vector search gets no byte limit, because it would have to begin again if an answer ended early.
+	// A ranked search gets no byte limit, because it would have to begin again if an answer ended early.
 	if len(fresh)*answer.MaxBytes > waveBytes && rd.Nearest == nil {
 		g.maxBytes = max(waveBytes/len(fresh), leastBytes)
 	}
@@ -162,8 +162,8 @@ func (g *gather) assignLocked(more func(*piece) int) (fresh []*call) {
 	return fresh
 }
 
-// widenLocked extends the requests of a vector search. Each replica that was chosen for some token range is asked for all token ranges
-// that it holds. For a replica, searching all its vectors is cheaper than skipping most of them.
+// widenLocked extends the requests of a ranked search. Each replica that was chosen for some token range is asked for all token ranges
+// that it holds. For a replica, searching all its rows is cheaper than skipping most of them.
 func (g *gather) widenLocked(of map[*ring.Node]*call) {
 	for _, x := range of {
 		x.pieces = x.pieces[:0]

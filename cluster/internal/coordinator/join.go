@@ -39,6 +39,11 @@ func (g *gather) finish(done func(fetched)) {
 func (g *gather) join() (o fetched, err error) {
 	o.block = &answer.Answer{Paid: g.rd.Memory.Tab()}
 	answered := slices.DeleteFunc(g.calls, func(x *call) bool { return !x.good() })
+	if words := g.rd.Words(); words != nil {
+		if err := g.takeStatistics(words, answered); err != nil {
+			return o, err
+		}
+	}
 	for _, x := range answered {
 		x.cursor.Open(x.reply, g.rd.Table, &o.block.Paid)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -28,12 +29,27 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 		terms = append([]request.Filter{term}, terms...)
 	}
 	layout := row.NewLayout(rd.Table)
-	if p.BlockFor(cl, c.self.DC) == 1 {
-		found := c.newScan(ctx, p, rd, cl)
-		found.start = nil
-		return row.LiveFilter(merge.Rows(ctx, layout, found), rd.Table, rd.Now), nil
+	alone := p.BlockFor(cl, c.self.DC) == 1
+	if rd.Nearest != nil {
+		return c.readRanked(ctx, p, rd, cl, alone), nil
+	}
+	if alone {
+		return row.LiveFilter(merge.Rows(ctx, layout, c.newSearch(ctx, p, rd, cl)), rd.Table, rd.Now), nil
 	}
 	loose, ofRows := candidates(rd)
+	loose.Columns = rd.ColumnsWith(terms)
+	if len(request.Leaves(loose.Filter)) < len(request.Leaves(rd.Filter)) && loose.RowLimit > 0 {
+		// The replicas apply only some of the filters. The coordinator applies the other filters, which will drop some rows. So the
+		// coordinator requests more rows.
+		loose.RowLimit = max(loose.RowLimit, verifyRows)
+	}
+	matches := func(from row.Source) row.Iterator {
+		return request.Matching(row.LiveFilter(request.Resuming(merge.Rows(ctx, layout, from), rd), rd.Table, rd.Now), rd, terms)
+	}
+	if loose.Filter == nil && loose.Index == nil { // no replica can rule out a row
+		loose.PartitionLimit = 0
+		return matches(c.newScan(ctx, p, loose, cl)), nil
+	}
 	var resumed []byte
 	if a := rd.After; !ofRows && a != nil && a.Clustering != nil && (rd.Keys == nil || slices.ContainsFunc(rd.Keys, func(k []byte) bool { return bytes.Equal(k, a.Key) })) {
 		// This page begins inside a partition. The rest of that partition is read directly, and the search continues with the next
@@ -42,68 +58,74 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 		resumed, loose.After = a.Key, &request.Position{Key: a.Key}
 	}
 	again := *rd
-	again.Columns = rd.ColumnsWith(terms)
-	if loose.Columns = again.Columns; len(loose.Filter) < len(rd.Filter) && loose.RowLimit > 0 {
-		// The replicas apply only some of the filters. The coordinator applies the other filters, which will drop some rows. So the
-		// coordinator requests more rows.
-		loose.RowLimit = max(loose.RowLimit, verifyRows)
-	}
-	found := c.newScan(ctx, p, loose, cl)
-	found.start = nil
-	v := &verified{found: found, rd: &again, ofRows: ofRows, resumed: resumed}
-	return request.Matching(row.LiveFilter(request.Resuming(merge.Rows(ctx, layout, v), rd), rd.Table, rd.Now), rd, terms), nil
+	again.Columns = loose.Columns
+	return matches(&verified{found: c.newSearch(ctx, p, loose, cl), rd: &again, ofRows: ofRows, resumed: resumed}), nil
+}
+
+// newSearch returns a scan for which the replicas send only the live rows that match.
+func (c *Coordinator) newSearch(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) *scan {
+	s := c.newScan(ctx, p, rd, cl)
+	s.start = nil
+	return s
 }
 
 // This function returns a looser form of the read rd, to be sent to the replicas. The looser read misses no row. If the merged version of
 // a row matches the original read, at least one replica finds the row.
-//
-// The looser read keeps the restrictions on the primary key, and on only one other column. It cannot keep two columns, because their
-// newest values may be on different replicas. The result ofRows is true if the looser read selects single rows rather than whole
-// partitions.
+// The result ofRows is true if the looser read selects single rows rather than whole partitions.
 func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 	out := *rd
-	out.Filter = nil
+	if x := rd.Index; x != nil {
+		out.Filter = onKey(rd.Filter, x.Column.Kind == schema.Static)
+		return &out, request.NeedRow(out.Filter) || x.Column.Kind == schema.Regular
+	}
+	out.Filter = loosened(rd.Table, rd.Filter)
+	return &out, request.NeedRow(out.Filter)
+}
+
+// loosened takes filters that are joined by AND. It keeps those on the primary key, and on only one other column. It cannot keep two columns,
+// because their newest values may be on different replicas. In place of that column it may keep an OR, whose branches it loosens in turn.
+func loosened(t *schema.Table, filters []request.Filter) []request.Filter {
 	var one *request.Filter
-	for i := range rd.Filter {
-		f := &rd.Filter[i]
-		switch {
-		case f.Column.IsPrimaryKey():
-			out.Filter = append(out.Filter, *f)
-			ofRows = ofRows || !f.OfPartition()
-		case one == nil || merit(rd.Table, f) > merit(rd.Table, one):
-			one = f
+	for _, f := range filters {
+		if testsKey(f) {
+			continue
 		}
-	}
-	static := rd.Index != nil && rd.Index.Column.Kind == schema.Static || rd.Index == nil && one != nil && one.Column.Kind == schema.Static
-	// The replicas search by a static column here, so the restrictions on single rows are dropped. The replica with the newest static row
-	// must find the partition even if it lacks the partition's other rows.
-	if static && rd.Nearest == nil {
-		out.Filter, ofRows = slices.DeleteFunc(out.Filter, func(f request.Filter) bool { return !f.OfPartition() }), false
-	}
-	if rd.Index != nil {
-		return &out, ofRows || !rd.Index.Column.IsPrimaryKey() && !ofPartition(rd.Index)
+		f.Either = sliceutil.Append(nil, f.Either, func(branch []request.Filter) []request.Filter { return loosened(t, branch) })
+		// One replica may have a collection's elements, and another the tombstone of the unwanted one. Neither would find the row.
+		spread := (f.Op == request.OpNotContains || f.Op == request.OpNotContainsKey) && f.Column.Type.IsMultiCell()
+		open := slices.ContainsFunc(f.Either, func(branch []request.Filter) bool { return len(branch) == 0 })
+		if !spread && !open && (one == nil || merit(t, &f) > merit(t, one)) {
+			one = &f
+		}
 	}
 	if one == nil {
-		return &out, ofRows
+		return onKey(filters, false)
+	}
+	kept := onKey(filters, slices.ContainsFunc(one.AppendLeaves(nil), func(f request.Filter) bool { return f.Column.Kind == schema.Static }))
+	if one.Op == request.OpOr || one.Column.Type.IsMultiCell() {
+		return append(kept, *one)
 	}
 	// All restrictions on the same cell can be kept, because the replica with the newest value of the cell meets them all.
-	for i := range rd.Filter {
-		if f := &rd.Filter[i]; f == one || f.Column == one.Column && !f.Column.Type.IsMultiCell() {
-			out.Filter = append(out.Filter, *f)
-		}
-	}
-	return &out, ofRows || !one.OfPartition()
+	return append(kept, sliceutil.Filter(filters, func(f request.Filter) bool { return f.Column == one.Column })...)
+}
+
+// onKey returns the filters on the primary key. If the replicas search by a static column, it drops those on single rows. The replica with the
+// newest static row must find the partition even if it lacks the partition's other rows.
+func onKey(filters []request.Filter, static bool) []request.Filter {
+	return sliceutil.Filter(filters, func(f request.Filter) bool { return testsKey(f) && (!static || f.OfPartition()) })
+}
+
+func testsKey(f request.Filter) bool {
+	return sliceutil.All(f.AppendLeaves(nil), func(leaf request.Filter) bool { return leaf.Column.IsPrimaryKey() })
 }
 
 // This function rates how well a filter is suited to run on the replicas. The rating is higher if the filter is likely to leave fewer
 // candidates at less cost.
 func merit(t *schema.Table, f *request.Filter) (n int) {
-	for _, good := range [...]bool{f.IndexOf(t) != nil, !f.OfPartition(), f.Op < request.OpLT || f.Op > request.OpNEQ} {
+	for _, good := range [...]bool{f.IndexOf(t) != nil, f.BranchIndex(t) != nil, !f.OfPartition(), f.Op < request.OpLT || f.Op > request.OpNEQ} {
 		if n *= 2; good {
 			n++
 		}
 	}
 	return n
 }
-
-func ofPartition(x *schema.Index) bool { return (&request.Filter{Column: x.Column}).OfPartition() }

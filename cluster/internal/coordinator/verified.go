@@ -100,7 +100,7 @@ func (v *verified) askEarly(p *answer.Partition) {
 func (v *verified) readOf(key []byte, last [][]byte) *request.Read {
 	one := *v.rd
 	one.Keys, one.Filter, one.Index, one.Term, one.After = [][]byte{key}, nil, nil, nil, nil
-	one.RowLimit, one.PartitionLimit = 0, 0
+	one.RowLimit, one.PartitionLimit, one.Nearest = 0, 0, nil
 	switch a := v.rd.After; {
 	case v.ofRows:
 	case last != nil:

@@ -27,6 +27,8 @@ var (
 	CassandraPages = &Feature{announced: true}
 	// CarriedCommits travel with Paxos proposals, so that promises need no sync. While a peer of format 11 or lower is a member, they need one.
 	CarriedCommits = &Feature{announced: true}
+	// Searches are reads with OR or with a ranking by words. While a peer of format 11 or lower is a member, they are refused.
+	Searches = &Feature{announced: true}
 
 	// RequestTags name the client's request for which a read is made. An older peer gets the read without its tag.
 	RequestTags = &Feature{protocol: 2}

@@ -38,6 +38,7 @@ const (
 	DiskUsage
 	IndexStatus
 	// PagingForms is not empty if the node accepts Cassandra's paging states. It exists only in Helenus, and uses the number of X1.
+	// Further words in it announce later features of reads.
 	PagingForms
 	// MoveProgress says how far the node has copied the data of a move. It exists only in Helenus, and uses the number of X2.
 	MoveProgress

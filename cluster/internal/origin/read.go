@@ -35,6 +35,12 @@ func (c *Cluster) Read(ctx context.Context, rd *request.Read, cl cql.Consistency
 // page's size. If the origin was slow, the argument "rest" says how long the callback should pause. When the origin fails a read, Scan
 // asks for less data at a time. If that does not help, the iterator ends with an *Obstacle.
 func (c *Cluster) Scan(ctx context.Context, rd *request.Read, cl cql.Consistency, pace func(bytes int, rest time.Duration)) (row.Iterator, error) {
+	if rd.Words() != nil {
+		return nil, cql.Invalidf("BM25 is not supported until the migration of %s has switched to Helenus, because Cassandra cannot rank texts", rd.Table.Keyspace)
+	}
+	if rd.Nearest != nil && request.HasOr(rd.Filter) {
+		return nil, cql.Invalidf("OR is not supported in a vector search until the migration of %s has switched to Helenus", rd.Table.Keyspace)
+	}
 	s, err := c.shapeOf(ctx, rd.Table)
 	if err != nil {
 		return nil, clientError(err, cl, "")
@@ -44,14 +50,14 @@ func (c *Cluster) Scan(ctx context.Context, rd *request.Read, cl cql.Consistency
 		// This cannot fail, because the planner has made the term.
 		f, _ := request.IndexFilter(rd.Index, rd.Term)
 		if !slices.ContainsFunc(r.filters, func(g request.Filter) bool {
-			return g.Column.ID == f.Column.ID && g.Op == f.Op && bytes.Equal(g.Key, f.Key) && bytes.Equal(g.Value, f.Value)
+			return g.Op == f.Op && g.Column.ID == f.Column.ID && bytes.Equal(g.Key, f.Key) && bytes.Equal(g.Value, f.Value)
 		}) {
 			r.filters = append(slices.Clip(r.filters), f)
 		}
 	}
 	r.columns = sliceutil.Filter(slices.Concat(rd.Table.Static, rd.Table.Regular), func(col *schema.Column) bool {
 		return row.Requested(rd.Columns, col.ID) && (col.Kind == schema.Static || !staticOnly(rd)) ||
-			slices.ContainsFunc(r.filters, func(f request.Filter) bool { return f.Column.ID == col.ID })
+			slices.ContainsFunc(request.Leaves(r.filters), func(f request.Filter) bool { return f.Column.ID == col.ID })
 	})
 	slices.SortFunc(r.columns, func(a, b *schema.Column) int { return cmp.Compare(a.ID, b.ID) })
 	if err := r.plan(); err != nil {

@@ -60,6 +60,13 @@ func Stem(language, word string) string {
 	return env.Current()
 }
 
+// turkishStem is Stem as Lucene applies it, which takes the shortened word even if the stemmer reports failure.
+func turkishStem(word string) string {
+	env := snowballstem.NewEnv(word)
+	turkish.Stem(env)
+	return env.Current()
+}
+
 // These variables imitate the French stemmer of Snowball 2.0. That stemmer rewrites ë and ï as He and Hi. If the ending of an -ir verb
 // follows such an H, the stemmer keeps the ending.
 var (

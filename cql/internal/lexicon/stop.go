@@ -8,7 +8,8 @@ import (
 )
 
 // stopList has one line for each language that has stop words in Cassandra (source: StopWordFactory). A line holds the two-letter language
-// code, followed by the stop words in sorted order. data/LICENSES.txt names the authors of the lists.
+// code, followed by the stop words in sorted order. data/LICENSES.txt names the authors of the lists. The languages for which only
+// Lucene has stop words are listed by their full names, so that no locale of SASI finds them.
 //
 //go:embed data/stopwords.txt
 var stopList string

@@ -26,16 +26,7 @@ func Words(s string) iter.Seq[string] {
 		bare := 0
 		for at := 0; at < len(s); {
 			r, size := utf8.DecodeRuneInString(s[at:])
-			end := at
-			switch c := classOf(r); {
-			case c == connector && at < bare:
-			case c == letter || c == hebrew || c == digit || c == katakana || c == connector:
-				end, bare = wordEnd(s, at)
-			case c == ideograph:
-				_, end = unit(s, at)
-			case c == unspaced || c == unspacedMark:
-				end = unspacedEnd(s, at)
-			}
+			end := classes(classOf).scan(s, at, r, &bare)
 			if end == at {
 				at += size
 				continue
@@ -48,14 +39,33 @@ func Words(s string) iter.Seq[string] {
 	}
 }
 
+// classes gives the class of each character in one version of Unicode.
+type classes func(rune) class
+
+// scan returns the end of the word that begins with the character r at an offset, or that offset if no word begins there. No connector
+// before the offset *bare begins a word.
+func (classOf classes) scan(s string, at int, r rune, bare *int) (end int) {
+	end = at
+	switch c := classOf(r); {
+	case c == connector && at < *bare:
+	case c == letter || c == hebrew || c == digit || c == katakana || c == connector:
+		end, *bare = classOf.wordEnd(s, at)
+	case c == ideograph:
+		_, end = classOf.unit(s, at)
+	case c == unspaced || c == unspacedMark:
+		end = classOf.unspacedEnd(s, at)
+	}
+	return end
+}
+
 // wordEnd scans the word that begins at the offset "start". It returns the end of the word, and the offset at which the scan stopped. If
 // the scan finds only connectors such as underscores, the word is empty, and "end" equals "start".
-func wordEnd(s string, start int) (end, read int) {
+func (classOf classes) wordEnd(s string, start int) (end, read int) {
 	// The variable "last" is the class of the previous character. The flag "joined" is true if punctuation ties that character to the one
 	// before it.
 	last, joined, begun := connector, false, false
 	for end, read = start, start; ; {
-		c, next := unit(s, read)
+		c, next := classOf.unit(s, read)
 		switch {
 		case c == connector, c == katakana && (last == katakana || last == connector):
 			last, joined = c, false
@@ -64,7 +74,7 @@ func wordEnd(s string, start int) (end, read int) {
 		case c == singleQuote && last == hebrew && !joined:
 			last = closed
 		case c >= midLetter:
-			following, after := unit(s, next)
+			following, after := classOf.unit(s, next)
 			switch {
 			case c == doubleQuote && last == hebrew && !joined && following == hebrew:
 				last = closed
@@ -86,7 +96,7 @@ func wordEnd(s string, start int) (end, read int) {
 
 // unit reads the character at the given offset, together with its combining marks. It returns the character's class and the offset just
 // after the marks.
-func unit(s string, at int) (c class, end int) {
+func (classOf classes) unit(s string, at int) (c class, end int) {
 	if at == len(s) {
 		return other, at
 	}
@@ -101,7 +111,7 @@ func unit(s string, at int) (c class, end int) {
 	return classOf(r), end
 }
 
-func unspacedEnd(s string, at int) int {
+func (classOf classes) unspacedEnd(s string, at int) int {
 	for i, r := range s[at:] {
 		if c := classOf(r); c != unspaced && c != unspacedMark {
 			return at + i
@@ -110,15 +120,14 @@ func unspacedEnd(s string, at int) int {
 	return len(s)
 }
 
-func isTooLong(word string) bool {
-	if len(word) <= maxWord {
-		return false
+func isTooLong(word string) bool { return len(word) > maxWord && units(word) > maxWord }
+
+// units returns the length of a text in UTF-16 units, which is how Java measures it.
+func units(s string) (n int) {
+	for _, r := range s {
+		n += utf16.RuneLen(r)
 	}
-	units := 0
-	for _, r := range word {
-		units += utf16.RuneLen(r)
-	}
-	return units > maxWord
+	return n
 }
 
 // UnicodeVersion is the version of Go's Unicode tables, from which the function Words learns which characters are letters.

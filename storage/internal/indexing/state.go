@@ -49,7 +49,10 @@ func (ix *Indexer) State(id schema.UUID, name string) (s IndexState) {
 // Sources returns the indexes that a search needs from the table state v. These are the indexes of all memtables, and the index files of
 // those SSTables for which "wanted" returns true. The caller must release the result.
 func (ix *Indexer) Sources(v *table.State, wanted func(*table.SSTable) bool) attached.Sources {
-	s := attached.Sources{Indexes: v.Attached, Partitioner: ix.opts.Partitioner}
+	s := attached.Sources{Indexes: v.Attached, Partitioner: ix.opts.Partitioner, Classic: v.Indexes}
+	if len(v.Attached) == 0 {
+		return s
+	}
 	for i := range 1 + len(v.Frozen) {
 		s.Memtables = append(s.Memtables, &v.Memtable(i).Attached)
 	}

@@ -4,12 +4,14 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/row"
@@ -45,7 +47,7 @@ func (gs *Gossiper) anyPeerTells(matches func(netVersion string) bool) bool {
 	})
 }
 
-// TakeCassandraPages implements exec.PagingPeers. It reports whether all peers accept paging states in Cassandra's format.
+// TakeCassandraPages implements exec.Peers. It reports whether all peers accept paging states in Cassandra's format.
 func (gs *Gossiper) TakeCassandraPages() bool {
 	return gs.allAnnounce(feature.CassandraPages, gossip.PagingForms, &gs.pagesKnown)
 }
@@ -74,6 +76,26 @@ func (gs *Gossiper) allAnnounce(f *feature.Feature, by gossip.State, confirmed *
 	}
 	confirmed.Store(int64(now))
 	return true
+}
+
+// searchesWord announces feature.Searches in the state gossip.PagingForms.
+const searchesWord = "searches"
+
+// CheckSearches implements exec.Peers. A node of which nothing has been heard does not count, because no read is sent to it.
+func (gs *Gossiper) CheckSearches() error {
+	if gs.opts.Peers == nil {
+		return nil
+	}
+	s := gs.opts.Meta.State()
+	for _, x := range s.Topology.Nodes() {
+		heard := gs.GossipValue(x.Internode, gossip.NetVersion) != ""
+		peer := feature.Peer{Unannounced: heard && !strings.Contains(gs.GossipValue(x.Internode, gossip.PagingForms), searchesWord)}
+		if x.ID != gs.opts.Self.ID && !s.IsLost(x.ID) && !feature.Supports(peer, feature.Searches) {
+			return cql.Invalidf("All nodes must know OR and BM25 before they are used, but node %v runs an earlier version of Helenus: upgrade it first",
+				x.Internode.Addr())
+		}
+	}
+	return nil
 }
 
 // AllowLateExpiry enables expiry times after 2038 for the cluster, unless this node runs in the mode CASSANDRA_4. If that is not possible

@@ -1,0 +1,89 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// readRanked reads the best rows of each replica. The replicas apply all filters, because their best rows might otherwise all be dropped
+// here. It sends the requests at once, so that the searches of a hybrid statement share one round trip. The read must be a clone. "alone" says
+// that one replica of each range is enough.
+func (c *Coordinator) readRanked(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency, alone bool) row.Iterator {
+	if rd.Words() != nil && rd.Keys == nil { // each replica ranks by its own statistics, which differ a little from those of the table
+		rd.Nearest.Limit += max(rd.Nearest.Limit, 10)
+	}
+	// If two replicas find a row by different branches of an OR, the merged row may match neither.
+	var retested []request.Filter
+	if !alone || request.HasOr(rd.Filter) {
+		retested, rd.Columns = rd.Filter, rd.ColumnsWith(rd.Filter)
+	}
+	found := c.newSearch(ctx, p, rd, cl)
+	found.ask(false)
+	var rows row.Source = found
+	if !alone {
+		rows = &verified{found: found, rd: rd, ofRows: true}
+	}
+	return request.Matching(row.LiveFilter(merge.Rows(ctx, c.layoutOf(rd.Table), rows), rd.Table, rd.Now), rd, retested)
+}
+
+// replyMatches appends a replica's reply to AskMatches. For a ranking by words, the replica's statistics follow the rows.
+func replyMatches(ctx context.Context, r Replica, dst []byte, rd *request.Read) ([]byte, error) {
+	words := rd.Words()
+	if words != nil { // the coordinator's own replica must not report to the statement
+		rd, words = new(*rd), &request.Words{List: words.List, All: words.All}
+		rd.Nearest = &request.Nearest{Column: rd.Nearest.Column, Limit: rd.Nearest.Limit, Words: words}
+	}
+	it, err := r.Read(ctx, rd)
+	if err != nil {
+		return dst, err
+	}
+	if dst, err = answer.AppendRows(dst, rd, it); words != nil {
+		dst = words.Statistics().Append(dst)
+	}
+	// An iterator that was refused memory may end without an error, so the memory account is checked too.
+	return dst, cmp.Or(rd.Memory.Err(), err)
+}
+
+// takeStatistics cuts the statistics off the replies, and reports an estimate for the whole table. Each replica stands for the token ranges
+// that it has answered, and replicas that have answered the same range share it.
+func (g *gather) takeStatistics(words *request.Words, answered []*call) (err error) {
+	end := endOf(g.p)
+	size := func(x *ring.Span) float64 { // the tokens of ordered keys may be too close for a width
+		return width(&request.KeyBound{Open: x.OpenStart, Token: x.Start}, &request.KeyBound{Open: x.OpenEnd, Token: x.End}, end) + 1e-9
+	}
+	held, whole := map[*ring.Node]float64{}, 0.0
+	for _, x := range g.p.Spans() {
+		whole += size(&x)
+		for _, n := range x.Replicas {
+			held[n] += size(&x)
+		}
+	}
+	shares, asked := make([]float64, len(answered)), 0.0
+	for j, x := range answered {
+		for _, i := range x.pieces {
+			if g.spans != nil {
+				shares[j] += size(&g.spans[i]) / float64(g.pieces[i].good)
+			}
+		}
+		asked += shares[j]
+	}
+	sum := words.NewStatistics()
+	for j, x := range answered {
+		weight := 1 / float64(len(answered)) // one partition is scored as its replicas would score it alone
+		if g.spans != nil {
+			weight = shares[j] / held[x.to] * whole / asked
+		}
+		if x.reply, err = sum.Take(x.reply, weight); err != nil {
+			return err
+		}
+	}
+	words.Report(sum)
+	return nil
+}

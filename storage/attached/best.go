@@ -1,0 +1,239 @@
+package attached
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vector"
+)
+
+const (
+	// maxHits is the maximum number of hits that a ranked search takes from one memtable or file. If the search needs more, nearly all
+	// hits are for overwritten values, and a scan is cheaper.
+	maxHits = 1 << 15
+	// tieRows limits how many extra rows a vector search reads because their scores tie with the last row of the result. Two scores count
+	// as tied if their relative difference is within tieMargin. The statement later orders these rows by Cassandra's own arithmetic.
+	tieRows, tieMargin = 32, 2e-6
+	// A restriction that matches less than 1/siftShare of the rows is applied before the rows are scored.
+	siftShare = 12
+)
+
+// hit is a row that an index has ranked. Its score comes from the indexed value, which a later write may have replaced. It may also be just
+// an upper bound (see vector.Graph.Estimate).
+type hit struct {
+	index.Entry
+	score float32
+}
+
+// compareHits puts the higher score first, and orders equal scores by token and clustering.
+func compareHits(t *schema.Table, a, b hit) int {
+	if a.score != b.score {
+		return cmp.Compare(b.score, a.score)
+	}
+	return index.Compare(t, a.Entry, b.Entry)
+}
+
+// ranking yields the hits of one memtable, or of a piece of an index file, the best first.
+type ranking struct {
+	// This function returns the best hits, up to "limit". The result "all" is true if there are no others.
+	best  func(limit int) (hits []vector.Hit, all bool)
+	entry func(at uint32) index.Entry
+	file  *File // nil for a memtable
+
+	limit int
+	hits  []vector.Hit
+	all   bool
+	// first is the row of hits[0]. Its key is nil until it has been looked up.
+	first index.Entry
+}
+
+// rowReader returns a row's live data, or nil if the row does not meet the restrictions of the read.
+type rowReader = func(index.Entry) (*row.Row, error)
+
+// rankingIndex returns the index that serves the read's Nearest clause. It returns nil unless every memtable and SSTable has that index.
+func (s *Search) rankingIndex() *Index {
+	def := s.read.Table.AttachedOn(s.read.Nearest.Column, schema.TargetSimple)
+	if def == nil || s.err != nil {
+		return nil
+	}
+	if x := match(s.sources.Indexes, def); x != nil && s.sources.Have(x) {
+		return x
+	}
+	return nil
+}
+
+// Nearest returns the best rows of the read's ranking, in token order. For a ranking by words, call CountWords first. The result ok is false
+// if the caller has to score all matching rows instead.
+func (s *Search) Nearest(read rowReader) (found []index.Entry, ok bool, err error) {
+	x, n := s.rankingIndex(), s.read.Nearest
+	if x == nil || n.Limit == 0 || !s.usable || s.read.After != nil {
+		return nil, false, nil
+	}
+	k, ofVectors := x.kind.(vectorKind)
+	if ofVectors && len(n.Query) != 4*x.Def.Column.Type.Dim || !ofVectors && s.words == nil {
+		return nil, false, nil
+	}
+	if s.use(x); ofVectors {
+		s.siftFirst()
+		return s.bestVectors(k, read)
+	}
+	if s.driver != nil && s.driver.weight() <= 4*n.Limit { // reading so few rows costs less than reading the lists of the words
+		return nil, false, nil
+	}
+	s.siftFirst()
+	return s.words.bestTexts(x, read)
+}
+
+// best takes the best hit of all rankings, reads its row and scores the row's present value, until no hit can beat the rows so far. That
+// misses no row, because a row's present value has a hit in one of the rankings. Each ranking is first asked for "least" hits.
+func (s *Search) best(l *Leaders, rankings []*ranking, least int, read rowReader) (found []index.Entry, ok bool, err error) {
+	seen := map[[2]string]bool{}
+	for {
+		h, more := s.nextHit(rankings, least)
+		if s.err != nil || !more && slices.ContainsFunc(rankings, func(r *ranking) bool { return !r.all }) {
+			return nil, false, s.err
+		}
+		if !more || l.areSafeFrom(h) {
+			return l.Entries(), true, nil
+		}
+		key := [2]string{string(h.Key), string(h.Clustering)}
+		if seen[key] {
+			continue
+		}
+		seen[key] = true
+		s.read.Notes.Candidates(1)
+		r, err := read(h.Entry)
+		if err = cmp.Or(err, s.paid.Take(2*(len(h.Key)+len(h.Clustering))+128)); err != nil {
+			return nil, false, err
+		}
+		if r != nil {
+			l.Offer(h.Entry, r)
+		}
+	}
+}
+
+// Leaders holds the best rows of a ranked search so far, with the best row first.
+type Leaders struct {
+	table *schema.Table
+	// score returns false for a row that has no place in the ranking.
+	score   func(*row.Row) (float32, bool)
+	weights []request.Weight // nil for vectors
+	// Besides the wanted rows, the list has up to "spare" rows that tie with the last one. That number is 0 if scores are exact.
+	wanted, spare int
+	list          []hit
+	ties          int
+}
+
+// Offer scores a live row, and keeps a copy of its position if it is among the best.
+func (l *Leaders) Offer(e index.Entry, r *row.Row) {
+	score, ok := l.score(r)
+	if !ok {
+		return
+	}
+	at := sort.Search(len(l.list), func(i int) bool { return compareHits(l.table, l.list[i], hit{e, score}) > 0 })
+	if at < l.wanted+l.spare && !slices.ContainsFunc(l.list, func(h hit) bool { return sameRow(l.table, h.Entry, e) }) {
+		l.list = slices.Insert(l.list[:min(len(l.list), l.wanted+l.spare-1)], at, hit{detach(e), score})
+	}
+}
+
+// beats reports whether the best rows so far rule out a hit with the given score. That is so if the search already has enough rows, and
+// each of them scores higher by more than tieMargin.
+func (l *Leaders) beats(score float32) bool {
+	if len(l.list) < l.wanted {
+		return false
+	}
+	last := l.list[l.wanted-1].score
+	return score < last-tieMargin*float32(math.Abs(float64(last)))
+}
+
+// areSafeFrom reports whether the search can stop at a hit, because the hit cannot displace any of the best rows so far. A vector search
+// also stops once more than tieRows tied hits have been read.
+func (l *Leaders) areSafeFrom(h hit) bool {
+	switch {
+	case len(l.list) < l.wanted || h.score > l.list[l.wanted-1].score:
+		return false
+	case l.spare == 0:
+		return compareHits(l.table, h, l.list[l.wanted-1]) >= 0
+	}
+	l.ties++
+	return l.beats(h.score) || l.ties > l.spare
+}
+
+// Entries returns the best rows in token order. For vectors, it includes the rows that tie with the last requested one.
+func (l *Leaders) Entries() (list []index.Entry) {
+	for _, h := range l.list {
+		if !l.beats(h.score) {
+			list = append(list, h.Entry)
+		}
+	}
+	slices.SortFunc(list, func(a, b index.Entry) int { return index.Compare(l.table, a, b) })
+	return list
+}
+
+// siftFirst turns the query's restrictions into Bloom filters if few rows satisfy the restrictions, so that fewer rows are scored.
+// Otherwise the restrictions are tested only on the rows that are read.
+func (s *Search) siftFirst() {
+	if s.driver == nil || !s.driver.sifts() || s.read.Keys != nil || s.expected() > float64(s.rows()/siftShare+pageSize) {
+		return
+	}
+	for _, p := range append([]*probe{s.driver}, s.others...) {
+		s.sift(p, s.rows())
+	}
+}
+
+// admits reports whether the row with a stored position lies in the read's range, and passes the Bloom filters.
+func (s *Search) admits(position []byte) bool {
+	if !s.sieves.pass(storedPrint(position)) {
+		return false
+	}
+	p := stored(position)
+	return !s.span.Before(p.Token, p.Key) && !s.span.Behind(p.Token, p.Key)
+}
+
+// nextHit returns the best remaining hit of all rankings. The result "more" is false when no hit is left, or when a ranking has reached
+// maxHits.
+func (s *Search) nextHit(rankings []*ranking, least int) (h hit, more bool) {
+	var first *ranking
+	for _, r := range rankings {
+		if len(r.hits) == 0 && !r.all {
+			if r.limit >= maxHits {
+				return h, false
+			}
+			// Search again with a higher limit. The new list repeats the earlier hits, which the caller skips. The list must still be read
+			// from the start, because the wider search may have found better hits.
+			r.limit = max(4*r.limit, least)
+			s.guardIn(r.file, func() { r.hits, r.all = r.best(r.limit) })
+		}
+		if len(r.hits) > 0 && (first == nil || r.hits[0].Score > first.hits[0].Score ||
+			r.hits[0].Score == first.hits[0].Score && compareHits(s.read.Table, s.firstHit(r), s.firstHit(first)) < 0) {
+			first = r
+		}
+	}
+	if first == nil {
+		return h, false
+	}
+	h = s.firstHit(first)
+	first.hits, first.first = first.hits[1:], index.Entry{}
+	return h, true
+}
+
+func (s *Search) firstHit(r *ranking) hit {
+	if r.first.Key == nil {
+		s.guardIn(r.file, func() { r.first = detach(r.entry(r.hits[0].At)) })
+	}
+	return hit{r.first, r.hits[0].Score}
+}
+
+func (s *Search) guardIn(f *File, work func()) {
+	if f == nil {
+		work()
+	} else {
+		s.guard(f, work)
+	}
+}
