@@ -19,3 +19,14 @@ func TestPagingStatesBesideEarlierRelease(t *testing.T) {
 		harness.Await(t, "both take them after the upgrade", nodes[0].Gossiper.TakeCassandraPages)
 	})
 }
+
+// TestSearchesBesideEarlierRelease lets one node gossip as version 0.2.0 does, which knows neither OR nor BM25.
+func TestSearchesBesideEarlierRelease(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		nodes := openRing(t, 2)
+		nodes[1].peers.Gossip.Set(gossip.PagingForms, "cassandra")
+		harness.Await(t, "the earlier release is noticed", func() bool { return nodes[0].Gossiper.CheckSearches() != nil })
+		nodes[1].Gossiper.GossipStates()
+		harness.AwaitSuccess(t, nodes[0].Gossiper.CheckSearches)
+	})
+}

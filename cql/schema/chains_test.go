@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
@@ -168,4 +169,22 @@ func FuzzChain(f *testing.F) {
 			}
 		}
 	})
+}
+
+// TestAnalyzersAndFormats checks that only a new analyzer needs the new format. An earlier version stored any imported analyzer in format 5.
+func TestAnalyzersAndFormats(t *testing.T) {
+	for name, want := range map[string]byte{"STANDARD": 5, "english": chainFormat} {
+		key, body := &Column{ID: 1, Name: "k", Kind: PartitionKey, Type: types.TInt}, &Column{ID: 2, Name: "body", Kind: Regular, Type: types.TText}
+		x := &Index{Name: "x", Kind: "CUSTOM", Column: body, Options: map[string]string{"class_name": "sai", "target": "body", indexAnalyzer: name}}
+		table := &Table{Keyspace: "k", Name: "t", PartitionKey: []*Column{key}, Regular: []*Column{body}, Indexes: []*Index{x}, NextColumn: 3}
+		table.Finish()
+		b := AppendChange(nil, &PutTable{table})
+		if b[0] != want {
+			t.Errorf("%s needs format %d, want %d", name, b[0], want)
+		}
+		b[0] = 5
+		if c, err := DecodeChange(b); err != nil || c.(*PutTable).Table.Indexes[0].Analyzer() != "StandardAnalyzer" {
+			t.Errorf("%s in format 5 is not STANDARD: %v", name, err)
+		}
+	}
 }

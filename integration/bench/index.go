@@ -26,6 +26,11 @@ const (
 func wanted(name string) bool { return *only == "" || slices.Contains(strings.Split(*only, ","), name) }
 
 func runIndexes(bin, dir string) error {
+	if wanted("texts") {
+		if err := runTexts(bin, dir); err != nil || *only == "texts" {
+			return err
+		}
+	}
 	helenus, err := launchHelenus("helenus", bin, dir, indexSettings)
 	if err != nil {
 		return err

@@ -57,6 +57,7 @@ var (
 	shaped  = flag.Bool("shapes", false, "measure many shapes of work, each also at ten times its size")
 	indexes = flag.Bool("index", false, "measure indexes and vector searches")
 	python  = flag.String("python", "", "with -index: a Python that has the packages of index.sh; without it there are no embeddings and no faiss")
+	lucene  = flag.String("lucene", "", "with -index: a folder with the jars of Lucene; without it the ranking of texts has no rival")
 	encrypt = flag.Bool("encrypt", false, "encrypt the files of Helenus at rest; -before with the same program then shows what that costs")
 	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans, -far, -neighbours or -ring; with -index or -dense it replaces Cassandra")
 

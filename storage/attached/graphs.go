@@ -88,7 +88,8 @@ func (w *writer) withGraph(p part, g *vector.Graph) part {
 		return p
 	}
 	p.Graph = &graphBlobs{
-		Width: g.Width, Codes: w.blob(bytesOf(g.Codes)), Links: w.blob(bytesOf(g.Links)), Twins: w.blob(bytesOf(g.Twins)), NoTwins: slices.Max(g.Twins) == 0,
+		Width: g.Width, Reach: g.Reach,
+		Codes: w.blob(bytesOf(g.Codes)), Links: w.blob(bytesOf(g.Links)), Twins: w.blob(bytesOf(g.Twins)), NoTwins: slices.Max(g.Twins) == 0,
 	}
 	if z := g.Quantizer; z != nil {
 		p.Graph.Center, p.Graph.Scale, p.Graph.Longest = w.blob(bytesOf(z.Center)), z.Scale, z.Longest

@@ -3,6 +3,7 @@ package attached
 import (
 	"math"
 
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vector"
@@ -79,7 +80,8 @@ func (s *Search) rankPart(f *File, p *part, window [2]uint32, query []float32) *
 // vectors one by one.
 func (s *Search) bestOfPart(r *vectorReader, first, end uint32, query []float32, limit int) (hits []vector.Hit, all bool) {
 	var subset vector.Subset
-	g, top, left := r.graph(), vector.Top{Limit: limit}, int(end-first)
+	options := s.read.Table.AttachedOn(s.read.Nearest.Column, schema.TargetSimple).Options
+	g, top, left := r.graph(options["optimize_for"]), vector.Top{Limit: limit}, int(end-first)
 	if len(s.sieves) > 0 {
 		subset, left = r.sifted(s.sieves), min(left, int(s.expected()))
 	}

@@ -3,6 +3,7 @@ package attached
 import (
 	"math/bits"
 	"sort"
+	"strings"
 	"sync"
 
 	"github.com/helenusdb/helenus/storage/vector"
@@ -79,13 +80,21 @@ func (r *vectorReader) memory() int {
 	return n
 }
 
-// graph returns the graph of the part, or nil.
-func (r *vectorReader) graph() *vector.Graph {
+// recallWidth is the factor by which optimize_for = RECALL widens the beam of each search.
+const recallWidth = 3
+
+// graph returns the graph of the part, or nil. The parameter is the index's option optimize_for.
+func (r *vectorReader) graph(optimizeFor string) *vector.Graph {
 	stored := r.part.Graph
 	if stored == nil {
 		return nil
 	}
-	g := &vector.Graph{Set: &r.set, Width: stored.Width}
+	g := &vector.Graph{Set: &r.set, Width: stored.Width, Reach: stored.Reach}
+	if strings.EqualFold(optimizeFor, "RECALL") {
+		g.Width *= recallWidth
+	} else if strings.EqualFold(optimizeFor, "LATENCY") {
+		g.Reach = 0
+	}
 	if r.Has(vector.CodeArray) {
 		center := r.center.bytes(stored.Center[0], int(stored.Center[1]))[:stored.Center[1]]
 		g.Quantizer = &vector.Quantizer{Center: numbers[float32](center), Scale: stored.Scale, Longest: stored.Longest}

@@ -19,6 +19,8 @@ type graphBlobs struct {
 	Center, Codes, Links, Twins blob
 	Scale, Longest              float32
 	Width                       int
+	// Reach is 0 in the files of earlier versions.
+	Reach float32 `json:",omitempty"`
 	// NoTwins is true if the array Twins holds only zeros, so that a search need not read that array.
 	NoTwins bool `json:",omitempty"`
 }

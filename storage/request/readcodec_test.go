@@ -78,6 +78,11 @@ func FuzzDecodeRead(f *testing.F) {
 	for seed := range uint64(20) {
 		f.Add(AppendRead(nil, randomRead(rand.New(rand.NewPCG(seed, 0)), tb)))
 	}
+	leaf := []Filter{{Column: tb.Regular[0], Value: []byte{1}}}
+	f.Add(AppendRead(nil, &Read{
+		Table: tb, Filter: []Filter{{Op: OpOr, Either: [][]Filter{leaf, leaf}}},
+		Nearest: &Nearest{Column: tb.Regular[0], Limit: 1, Words: &Words{List: [][]byte{{'a'}}}},
+	}))
 	lookup := func(schema.UUID) *schema.Table { return tb }
 	f.Fuzz(func(t *testing.T, b []byte) {
 		rd, err := DecodeRead(b, lookup)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"hash/maphash"
+	"math"
 	"math/bits"
 	"math/rand/v2"
 	"slices"
@@ -58,7 +59,7 @@ func Build(s *Set, step func(vectors int) error) (*Graph, error) {
 			return nil, err
 		}
 	}
-	g.Width = b.calibrate(order)
+	g.Width, g.Reach = b.calibrate(order)
 	b.release()
 	return g, step(n - len(order))
 }
@@ -102,8 +103,8 @@ const (
 	calibrationProbes, calibrationMisses = 100, 20
 )
 
-// calibrate returns the value for Graph.Width. It measures the recall by searching for vectors of the set as if they were not in it.
-func (b *builder) calibrate(linked []uint32) int {
+// calibrate returns Graph.Width and Graph.Reach. It measures the recall by searching for vectors of the set as if they were not in it.
+func (b *builder) calibrate(linked []uint32) (width int, reach float32) {
 	// Search for the vectors that were linked last, because they have shaped the graph least.
 	probes := linked[max(len(linked)-calibrationProbes, 0):]
 	tenth := make([]float32, len(probes))
@@ -115,8 +116,7 @@ func (b *builder) calibrate(linked []uint32) int {
 		}
 		tenth[i] = -top.Hits()[len(top.Hits())-1].Score
 	}
-	width := leastWidth
-	for ; width < len(b.Twins)/walkCost; width += width / 2 {
+	for width = leastWidth; width < len(b.Twins)/walkCost; width += width / 2 {
 		missed := 0
 		for i, at := range probes {
 			p, found := b.pointOf(at), 0
@@ -136,7 +136,10 @@ func (b *builder) calibrate(linked []uint32) int {
 			break
 		}
 	}
-	return width
+	if slices.Sort(tenth); len(tenth) > 0 {
+		reach = min(tenth[len(tenth)*9/10], math.MaxFloat32)
+	}
+	return width, reach
 }
 
 func (b *builder) insert(at uint32) {

@@ -17,8 +17,7 @@ func (g *Graph) Estimate(query []float32, first, end uint32, of Subset, top *Top
 	}
 	// A walk reads about one list of links for each vector of its beam.
 	if width := g.WidthFor(top.Limit, count); of == nil && width > 0 && width*(readBytes/w.codeSize) < count {
-		w.enter(&p, 0)
-		w.walk(&p, 0, width)
+		w.search(&p, width)
 		w.eachFound(first, end, top.Limit, func(at uint32, distance float32) { rough.Offer(at, -distance) })
 	}
 	if len(rough.Hits()) < top.Limit {

@@ -28,6 +28,9 @@ type Graph struct {
 	// Width is the beam width (the number of candidates kept) with which a search finds nearly all of the ten nearest vectors. The more
 	// evenly the vectors fill their space, the larger it is.
 	Width int
+	// Reach is the distance within which nine in ten of the set's vectors have their ten nearest neighbors. Width was measured for such
+	// vectors, and is too small for a query that lies further out. If Reach is 0, no search is widened.
+	Reach float32
 }
 
 const (
@@ -294,12 +297,29 @@ func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) 
 	if p.code == nil && g.Quantizer != nil {
 		width *= 3 // the links were not made for such a point
 	}
-	w.enter(&p, 0)
-	w.walk(&p, 0, width)
+	w.search(&p, width)
 	found := make([]uint32, 0, reranked(top.Limit))
 	w.eachFound(first, end, cap(found), func(at uint32, _ float32) { found = append(found, at) })
 	g.Set.score(query, found, top)
 	w.release()
+}
+
+// farWidth is the factor by which the beam grows for a query beyond Graph.Reach. Many vectors lie at nearly the same distance from such a
+// query, as stored texts do from a question on another subject.
+const farWidth = 4
+
+// search fills the beam with the vectors nearest to a query.
+func (w *walker) search(p *point, width int) {
+	w.enter(p, 0)
+	w.walk(p, 0, width)
+	reach := w.Reach
+	if z := w.Quantizer; z != nil {
+		reach += float32(z.padding(w.Set.Metric) * z.padding(w.Set.Metric))
+	}
+	sameUnit := p.code != nil || w.Quantizer == nil
+	if w.Reach > 0 && sameUnit && w.beam[min(10, len(w.beam))-1].distance > reach {
+		w.walk(p, 0, farWidth*width)
+	}
 }
 
 // eachFound calls f with up to "most" of the nearest vectors that a walk has found at the positions [first, end).

@@ -1,6 +1,7 @@
 package vector
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -16,6 +17,44 @@ func setOf(m Metric, dim, n int, draw func(v []float32)) *Set {
 }
 
 // TestRecall searches sets of the shapes that trouble graphs and codes, and compares with all scores.
+// roughlyUnit gives a vector a length that is off by up to half a percent, and rarely by 5 %.
+func roughlyUnit(v []float32, random *rand.Rand) {
+	factor := (0.995 + 0.01*random.Float64() + 0.05*float64(random.IntN(500)/499)) / math.Sqrt(float64(plainDot(v, v)))
+	for i := range v {
+		v[i] *= float32(factor)
+	}
+}
+
+// TestFarQueries searches among clusters for points that belong to none.
+func TestFarQueries(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 6))
+	near := func(cluster uint64, v []float32) {
+		center := rand.New(rand.NewPCG(cluster, 0))
+		for i := range v {
+			v[i] = float32(center.NormFloat64() + 0.7*random.NormFloat64())
+		}
+	}
+	s := setOf(Cosine, 96, 6000, func(v []float32) { near(random.Uint64N(200), v) })
+	g, err := Build(s, func(int) error { return nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	recall := func() (found int) {
+		for i := range uint64(100) {
+			q, exact, walked := make([]float32, s.Dim), Top{Limit: 10}, Top{Limit: 10}
+			near(1000+i, q)
+			s.Scan(q, 0, uint32(s.Len()), nil, &exact)
+			g.Search(q, g.Width, 0, none, &walked)
+			found += len(slices.DeleteFunc(walked.Hits(), func(h Hit) bool { return h.Score < exact.Hits()[9].Score }))
+		}
+		return found
+	}
+	widened := recall()
+	if g.Reach = 0; widened < 950 || recall() > 930 {
+		t.Errorf("the searches find %d of 1,000 vectors, and about %d without a wider beam", widened, recall())
+	}
+}
+
 func TestRecall(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	noise := func(v []float32, size float64) {
@@ -45,6 +84,7 @@ func TestRecall(t *testing.T) {
 		{"copies", Cosine, 24, true, around(150, 0)},
 		{"far from the origin", Euclidean, 16, true, func(v []float32) { noise(v, 1); v[0] += 1000 }},
 		{"outliers", Euclidean, 16, true, func(v []float32) { noise(v, 1+1000*float64(random.IntN(20000)/19999)) }},
+		{"nearly equal lengths", DotProduct, 64, true, func(v []float32) { around(40, 0.5)(v); roughlyUnit(v, random) }},
 		{"many lengths", DotProduct, 16, true, func(v []float32) { noise(v, 1+random.Float64()) }},
 	} {
 		s := setOf(c.metric, c.dim, 3000, c.draw)
@@ -69,6 +109,8 @@ func TestRecall(t *testing.T) {
 						t.Errorf("%s: the score %v exceeds its bound %v", c.name, score, h.Score)
 					}
 				}
+			} else if c.name == "nearly equal lengths" {
+				t.Fatalf("%s: the query has no code", c.name)
 			}
 			for how, top := range tops {
 				found[how] += len(slices.DeleteFunc(top.Hits(), func(h Hit) bool { return h.Score < exact.Hits()[limit-1].Score }))

@@ -138,6 +138,10 @@ var works = []work{
 	{statement: "SELECT * FROM k.t WHERE a = #", rule: eachSSTable},
 	{statement: "SELECT * FROM k.t WHERE a >= # LIMIT 5", rule: eachSSTable},
 	{statement: "SELECT * FROM k.t WHERE k = # AND a = #"},
+	{statement: "SELECT * FROM k.t WHERE a = # OR a = 77", rule: eachSSTable},
+	{statement: "CREATE INDEX words ON k.t (w) USING 'fulltext_index'", then: indexed("words"), rule: linear, once: true},
+	{statement: "SELECT k FROM k.t ORDER BY BM25(w, '# 77') LIMIT 3", rule: eachSSTable},
+	{statement: "DROP INDEX k.words", rule: linear, once: true},
 	{statement: "CREATE INDEX vectors ON k.t (e) USING 'sai'", then: indexed("vectors"), rule: linear, once: true},
 	{statement: "SELECT k FROM k.t ORDER BY e ANN OF [#, 1] LIMIT 3", rule: eachSSTable, besides: cost{200, 1 << 20, 1500, 1 << 20}}, // the beam in a graph
 	{statement: "DROP INDEX k.vectors", rule: linear, once: true},

@@ -179,7 +179,7 @@ func newGauge(t *testing.T, s shape) *gauge {
 	}
 	g.must(g.nodes[0].start())
 	g.run("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
-		"CREATE TABLE k.t (k int, c int, a int, b int, l list<int>, e vector<float, 2>, PRIMARY KEY (k, c)) WITH compaction = {'class': 'TimeWindowCompactionStrategy'}",
+		"CREATE TABLE k.t (k int, c int, a int, b int, l list<int>, e vector<float, 2>, w text, PRIMARY KEY (k, c)) WITH compaction = {'class': 'TimeWindowCompactionStrategy'}",
 		"CREATE TABLE k.c (k int PRIMARY KEY, n counter)")
 	keys := make([]int, s.partitions)
 	for i := range keys {
@@ -193,7 +193,7 @@ func newGauge(t *testing.T, s shape) *gauge {
 		for some := range slices.Chunk(file, 50) {
 			var rows, counts strings.Builder
 			for _, k := range some {
-				fmt.Fprintf(&rows, "INSERT INTO k.t (k, c, a, b, l, e) VALUES (%d, 0, %[1]d, %[1]d, [1, 2], [%d, %d]) ", k, 1+k%97, 1+k/97)
+				fmt.Fprintf(&rows, "INSERT INTO k.t (k, c, a, b, l, e, w) VALUES (%d, 0, %[1]d, %[1]d, [1, 2], [%d, %d], '%[1]d') ", k, 1+k%97, 1+k/97)
 				fmt.Fprintf(&counts, "UPDATE k.c SET n = n + 1 WHERE k = %d ", k)
 			}
 			g.run(fmt.Sprintf("BEGIN UNLOGGED BATCH USING TIMESTAMP %d %s APPLY BATCH", day*86400e6, &rows), "BEGIN COUNTER BATCH "+counts.String()+" APPLY BATCH")
