@@ -131,7 +131,7 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 	TEST_TIER=2 $(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
 
 ##@ Long campaigns of generated cases
-.PHONY: fuzz model indexes powercuts small sweep hurried first-starts simulate simulate-large simulate-repair year month simulate-migration badweek versions planted abuse multiply
+.PHONY: fuzz model indexes searches powercuts small sweep hurried first-starts simulate simulate-large simulate-repair year month simulate-migration badweek versions planted abuse multiply
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
@@ -156,6 +156,9 @@ first-starts: ## 300 seeds of new clusters whose nodes are stopped and killed, a
 
 hurried: ## SHIFTS (300) seeds of an operator who changes the ring and the replication in a hurry, and must lose no row
 	CGO_ENABLED=0 TEST_SEEDS=$(SHIFTS) $(GO) test -trimpath -vet=off -tags invariants ./cmd/helenus/internal/sweep -run TestHurriedOperator -count=1 -timeout 0 -v
+
+searches: ## 500 seeds that compare OR and ranked searches with a scan
+	CGO_ENABLED=0 TEST_SEEDS=500 $(GO) test -trimpath -vet=off -tags invariants ./cluster/instance -run TestSearchesAgainstScans -count=1 -timeout 0
 
 # Each process runs 50 seeds: one that runs thousands grows to over 12 GB.
 simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind
@@ -323,7 +326,7 @@ bench-grow: build .cache/helenus-ba541cb4 ## doubling a ring beside 0.2.0, addin
 	cd integration && $(GO) run ./bench -grow 2048 $(CURDIR)/$(BIN)
 	$(GO) test ./cluster/stream -run '^$$' -bench Pull -benchtime 3x
 
-bench-index: build ## indexes and vector searches beside Cassandra and faiss in one run, as ratios (needs Python 3)
+bench-index: build ## indexes and ranked searches beside Cassandra, faiss and Lucene in one run, as ratios (needs Python 3, Java and Maven)
 	cd integration && ./bench/index.sh $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra (25 minutes; needs Linux, and FUSE with fusermount)
