@@ -130,7 +130,8 @@ def main() -> bool:
     error = score_error(texts, questions)
     print("nDCG@10:", ", ".join(f"{name} {x:.4f}" for name, x in quality.items()), f"\nlargest difference from bm25s: {error:.1e}", flush=True)
     # The abstracts are too few for a graph. Go's comments are on another subject than the questions.
-    sentences, comments = embedded("sentences", sorted({s for text in texts for s in text.split(" . ") if s})), embedded("embeddings", [])
+    sentences = embedded("sentences", sorted({s for text in texts for s in text.split(" . ") if s}))
+    comments = np.fromfile(CACHE / "embeddings.f32", np.float32).reshape(-1, 384)
     recalls = []
     for table, stored in (("sentences", sentences), ("comments", comments)):
         load(table, [""] * len(stored), stored)
