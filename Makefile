@@ -210,7 +210,7 @@ multiply: build ## 20,000 small statements that need much memory, from 32 client
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_STATEMENTS=20000 ABUSE_STRICT=1 $(GO) test ./abuse -run Multiply -count=1 -timeout 40m -v
 
 ##@ Comparisons with a real Cassandra
-.PHONY: oracle cqlsh cqlsh-fields sstables sample migrate migrate-live migrate-twins
+.PHONY: oracle cqlsh cqlsh-fields bulk sstables sample migrate migrate-live migrate-twins
 
 oracle: build ## compare with a live Cassandra and record its answers anew (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./oracle/run.sh
@@ -220,6 +220,11 @@ cqlsh: build ## one script through helenus cqlsh and the real cqlsh, against Hel
 
 cqlsh-fields: build ## 20,000 generated CSV fields through COPY FROM of helenus cqlsh and of the real cqlsh; records the sample anew (needs Python 3)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh -fields 20000
+
+bulk: build ## 100 random tables through unload and load, and files to and from DuckDB, pyarrow and pandas (needs Python 3)
+	TABLES=100 $(GO) test -vet=off -tags invariants -count=1 -run TestRandomTablesComeBack ./cmd/helenus/internal/bulk
+	python3 -m venv .cache/bulk && .cache/bulk/bin/pip install -q -r integration/bulk/requirements.txt
+	.cache/bulk/bin/python integration/bulk/others.py $(BIN)
 
 sstables: build ## random schemas: Cassandra judges and serves our tables, we read its (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./sstables/run.sh
@@ -290,7 +295,7 @@ neon: ## compare the vector distances in arm64's NEON instructions with those in
 	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
 
 ##@ Benchmarks
-.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense instructions bench-serial bench-feed bench-storage bench-values bench-copy bench-migrate restart wide
+.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense instructions bench-serial bench-feed bench-storage bench-values bench-copy bench-bulk bench-migrate restart wide
 
 bench: build ## Helenus, Cassandra and a server that stores nothing in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
@@ -349,6 +354,10 @@ bench-storage: ## the storage engine and Pebble on the same work in one run, as 
 
 bench-copy: build ## COPY of a million rows each way beside the real cqlsh, as ratios (needs Python 3)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh -copy 1000000
+
+bench-bulk: build ## load and unload of two million rows beside COPY of the real cqlsh, and of twenty million alone (needs Python 3)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh -bulk 2000000
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh -bulk 20000000 -python ''
 
 bench-migrate: build ## a live migration's two copies beside a scan of Cassandra, and a mirrored write beside a direct one (needs Linux, Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) $(GO) test ./migration -run '^$$' -bench . -benchtime 1x -timeout 0
@@ -439,8 +448,8 @@ staticcheck: ## staticcheck on the program without build tags; CI has it with th
 
 pylint: ## ruff and mypy for the Python package, the benchmarks, the tutorial and the reader of encrypted files (needs Python 3)
 	.cache/pylint/bin/python -c 'import mypy, cryptography, pytest' 2>/dev/null || { python3 -m venv .cache/pylint && .cache/pylint/bin/pip install -q ruff==0.17.5 mypy==2.4.1 pytest==9.2.0 numpy cryptography; }
-	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/bench integration/encryption integration/tutorial packaging
-	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/bench integration/encryption integration/tutorial packaging/python packaging/projects/python
+	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/bench integration/bulk integration/encryption integration/tutorial packaging
+	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/bench integration/bulk integration/encryption integration/tutorial packaging/python packaging/projects/python
 
 jslint: $(PAGE)/node_modules ## the console's type checker and eslint on the npm package and the JavaScript of the tutorial (needs Node.js)
 	test -d .cache/jslint/node_modules/cassandra-driver || npm install -s --prefix .cache/jslint --ignore-scripts --no-audit --no-fund cassandra-driver@4.10.0 @eslint/js@10.0.1 @types/node@20

@@ -1,5 +1,5 @@
-// Package foreign reads the data directories of a Cassandra node or cluster: the schema, the ring, and which SSTables belong to which
-// table. It changes no file. helenus import and helenus migrate build on it.
+// Package foreign reads the data directories of a Cassandra or ScyllaDB node or cluster: the schema, the ring, and which SSTables belong
+// to which table. It changes none of their files. helenus import and helenus migrate build on it.
 package foreign
 
 import (
@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -16,8 +17,10 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/system"
+	"github.com/helenusdb/helenus/cql/portable"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/offline"
@@ -32,8 +35,12 @@ type Options struct {
 	// IgnoreLog ignores a commit log that still holds writes.
 	IgnoreLog bool
 	// Roles also imports system_auth: roles, password hashes and permissions.
-	Roles  bool
-	Import transfer.ImportOptions
+	Roles bool
+	// Scratch returns an empty folder that lasts until the import has ended. It is called only for the roles of ScyllaDB.
+	Scratch func() (string, error)
+	// Snapshot names the snapshot that is imported in place of the live files, or is "".
+	Snapshot string
+	Import   transfer.ImportOptions
 	// Progress, if set, is called after each table with the number of SSTables imported.
 	Progress func(table *schema.Table, sstables int)
 }
@@ -56,7 +63,14 @@ type Data struct {
 	// and the name.
 	tables map[[2]string]schema.UUID
 	views  map[[2]string]bool
-	// Replication holds the replication options of each keyspace, system_auth among them.
+	// scylla says that ScyllaDB has written the directories.
+	scylla bool
+	// omitted says why the SSTables of a keyspace or of KEYSPACE.TABLE are not imported.
+	omitted map[string]string
+	// changed lists, for each way in which a definition was translated, the objects that it concerns.
+	changed map[string][]string
+	// Replication holds the replication options of each keyspace, system_auth among them. It lacks the keyspaces whose rows are not placed
+	// by the nodes' tokens.
 	Replication map[string]map[string]string
 	// Peers is the number of other nodes that the Cassandra node knew. Only Read sets it.
 	Peers int
@@ -94,18 +108,23 @@ func (f *Data) Elsewhere(s *schema.Snapshot, dc string) (keyspaces []string) {
 // Read inspects the data directories of one drained Cassandra node without changing them. It checks everything
 // except the contents of the SSTables.
 func Read(ctx context.Context, fsys vfs.FS, dirs []string, o Options) (*Data, error) {
-	f, err := readData(ctx, fsys, dirs)
+	folders, err := tableFolders(fsys, dirs)
+	if err == nil && o.Snapshot != "" {
+		folders, err = snapshotFolders(fsys, dirs[0], folders, o.Snapshot)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if err := f.CheckSupported(o); err != nil {
+	f := &Data{Tables: folders}
+	alone := &Cluster{Data: f, Nodes: []*Node{{Folders: folders}}}
+	if err := alone.inspect(ctx, fsys, [][]string{dirs}, o); err != nil {
 		return nil, err
 	}
 	// An error is ignored, because the number of peers is used only for a warning.
 	if n, err := readNode(ctx, fsys, dirs[0], f.Tables); err == nil {
 		f.Peers = len(n.Peers)
 	}
-	if !o.IgnoreLog {
+	if !o.IgnoreLog && o.Snapshot == "" {
 		if err := checkLogs(fsys, dirs); err != nil {
 			return nil, err
 		}
@@ -119,19 +138,6 @@ func (f *Data) CheckSupported(o Options) error {
 		return fmt.Errorf("the folders have unsupported objects:\n  %s\nNothing was imported. --skip-unsupported leaves them out", strings.Join(f.Left, "\n  "))
 	}
 	return nil
-}
-
-// readData reads the schema in the data directories of a Cassandra node.
-func readData(ctx context.Context, fsys vfs.FS, dirs []string) (*Data, error) {
-	folders, err := tableFolders(fsys, dirs)
-	if err != nil {
-		return nil, err
-	}
-	f := &Data{Tables: folders}
-	if err := f.readSchema(ctx, fsys, dirs); err != nil {
-		return nil, err
-	}
-	return f, f.account(fsys, dirs, f.Tables, "")
 }
 
 // tableFolders returns the folders of tables in some data directories.
@@ -164,6 +170,7 @@ func noSchema(fsys vfs.FS, dirs []string) error {
 func (f *Data) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) error {
 	records := schema.Records{}
 	keys := schema.RecordKeys()
+	maps.Copy(keys, scyllaKeys())
 	of := map[string][]string{}
 	for _, folder := range f.Tables {
 		if folder.Keyspace == "system_schema" {
@@ -182,6 +189,7 @@ func (f *Data) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) error
 			return fmt.Errorf("system_schema.%s: %w", table, err)
 		}
 	}
+	f.scylla = len(of["scylla_tables"]) > 0
 	return f.takeSchema(records)
 }
 
@@ -206,11 +214,35 @@ func (f *Data) takeSchema(records schema.Records) error {
 	for _, v := range records["views"] {
 		f.views[[2]string{string(v["keyspace_name"]), string(v["view_name"])}] = true
 	}
-	var err error
-	if f.Changes, f.Views, f.Left, err = schema.FromRecords(records); err == nil {
-		f.Functions, err = schema.FunctionsFromRecords(records)
+	f.omitted, f.changed = map[string]string{}, map[string][]string{}
+	if f.scylla {
+		f.translateScylla(records)
 	}
+	if err := f.translateOptions(records); err != nil {
+		return err
+	}
+	changes, views, left, err := schema.FromRecords(records)
+	if err != nil {
+		return err
+	}
+	f.Changes, f.Views, f.Left = changes, sliceutil.Map(views, portable.CompleteView), append(f.Left, left...)
+	f.Functions, err = schema.FunctionsFromRecords(records)
 	return err
+}
+
+// readTable returns the live rows of the named table in those folders that belong to it. The keys are as for readRecords.
+func readTable(ctx context.Context, fsys vfs.FS, folders []folder.Listed, keyspace, table string, keys ...string) ([]schema.Record, error) {
+	var dirs []string
+	for _, f := range folders {
+		if f.Keyspace == keyspace && f.Table == table {
+			dirs = append(dirs, f.Dir)
+		}
+	}
+	records, err := readRecords(ctx, fsys, dirs, keys, time.Now().Unix())
+	if err != nil {
+		err = fmt.Errorf("%s.%s: %w", keyspace, table, err)
+	}
+	return records, err
 }
 
 // readRecords returns the rows of a system table that are live at the time "now", which is in Unix seconds. The parameter "keys" lists the

@@ -1,6 +1,7 @@
 package foreign
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -63,7 +64,7 @@ func (c *inventory) identify(folders []folder.Listed) error {
 			id = schema.TableID(f.Keyspace, f.Table)
 		}
 		for _, other := range folders {
-			if other.ID == id && id != (schema.UUID{}) && path.Base(other.Dir) != path.Base(f.Dir) && c.hasData(other.Dir) && c.hasData(f.Dir) {
+			if other.ID == id && id != (schema.UUID{}) && path.Base(other.Dir) != path.Base(f.Dir) && hasData(c.fs, other.Dir) && hasData(c.fs, f.Dir) {
 				return fmt.Errorf("%s and %s both have SSTables of %s.%s, and Cassandra reads only the first: move one of the folders away",
 					f.Dir, other.Dir, f.Keyspace, f.Table)
 			}
@@ -73,9 +74,9 @@ func (c *inventory) identify(folders []folder.Listed) error {
 	return nil
 }
 
-func (c *inventory) hasData(dir string) bool {
+func hasData(fsys vfs.FS, dir string) bool {
 	// An error is ignored, because the walk over the directories reports it.
-	names, _ := c.fs.List(dir)
+	names, _ := fsys.List(dir)
 	return slices.ContainsFunc(names, isDataFile)
 }
 
@@ -108,8 +109,8 @@ func (c *inventory) walk(dir string, within []string, folders []folder.Listed) e
 func (c *inventory) judge(file string, within []string, folders []folder.Listed) error {
 	i := slices.IndexFunc(folders, func(f folder.Listed) bool { return f.Dir == path.Dir(file) })
 	switch below := within[min(len(within), 2):]; {
-	case len(within) == 2 && within[0] == "system" && strings.HasPrefix(within[1], "tablets-"):
-		return fmt.Errorf("%s: these are folders of ScyllaDB with tablets. The tokens of its nodes do not say which rows each one owns", path.Dir(file))
+	case len(within) == 2 && within[0] == "system" && strings.HasPrefix(within[1], "tablets-") && !slices.ContainsFunc(folders, namesTablets):
+		return fmt.Errorf("%s: these are folders of ScyllaDB with tablets, but system_schema.scylla_keyspaces is missing", path.Dir(file))
 	// System tables are not imported. The schema is read separately, and the other tables concern only the Cassandra node itself.
 	case len(within) >= 2 && schema.IsSystem(within[0]) && within[0] != AuthKeyspace:
 	case i >= 0:
@@ -126,6 +127,9 @@ func (c *inventory) judge(file string, within []string, folders []folder.Listed)
 	return nil
 }
 
+// namesTablets reports whether a folder has the table that says which of ScyllaDB's keyspaces use tablets.
+func namesTablets(f folder.Listed) bool { return f.Table == "scylla_keyspaces" }
+
 // judgeInTable records whether an SSTable in a table's folder is left out of the import, and why.
 func (c *inventory) judgeInTable(file string, f folder.Listed) {
 	table, name := [2]string{f.Keyspace, f.Table}, path.Base(file)
@@ -137,7 +141,9 @@ func (c *inventory) judgeInTable(file string, f folder.Listed) {
 		// An error is ignored, because the import itself reports it.
 		c.void, _ = sstable.Void(c.fs, f.Dir)
 	}
-	switch {
+	switch why := cmp.Or(c.omitted[f.Keyspace], c.omitted[f.Keyspace+"."+f.Table]); {
+	case why != "":
+		c.left[why]++
 	case c.views[table]:
 		c.left["they are of materialized views, which are built again"]++
 	case f.Keyspace != AuthKeyspace && (!known || id != f.ID):

@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"path"
 	"slices"
-	"time"
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -39,9 +38,9 @@ type Cluster struct {
 	Nodes []*Node
 }
 
-// ReadCluster inspects the data directories of each node of a Cassandra cluster without changing them. If tag is not "", it reads the
-// snapshots with that name instead of the live files. The schema is merged from all nodes.
-func ReadCluster(ctx context.Context, fsys vfs.FS, nodes [][]string, tag string, o Options) (*Cluster, error) {
+// ReadCluster inspects the data directories of each node of a Cassandra cluster without changing them. The schema
+// is merged from all nodes.
+func ReadCluster(ctx context.Context, fsys vfs.FS, nodes [][]string, o Options) (*Cluster, error) {
 	c := &Cluster{Data: &Data{}}
 	for _, dirs := range nodes {
 		folders, err := tableFolders(fsys, dirs)
@@ -49,8 +48,8 @@ func ReadCluster(ctx context.Context, fsys vfs.FS, nodes [][]string, tag string,
 		case err != nil:
 		case len(folders) == 0:
 			err = noSchema(fsys, dirs)
-		case tag != "":
-			folders, err = snapshotFolders(fsys, dirs[0], folders, tag)
+		case o.Snapshot != "":
+			folders, err = snapshotFolders(fsys, dirs[0], folders, o.Snapshot)
 		case !o.IgnoreLog:
 			err = checkLogs(fsys, dirs)
 		}
@@ -65,15 +64,32 @@ func ReadCluster(ctx context.Context, fsys vfs.FS, nodes [][]string, tag string,
 			return nil, fmt.Errorf("%s: %w", dirs[0], err)
 		}
 	}
-	if err := c.readSchema(ctx, fsys, slices.Concat(nodes...)); err != nil {
-		return nil, err
+	return c, c.inspect(ctx, fsys, nodes, o)
+}
+
+// inspect reads the schema in c.Tables, and decides which folders are imported. dirs[i] holds the data directories of c.Nodes[i].
+func (c *Cluster) inspect(ctx context.Context, fsys vfs.FS, dirs [][]string, o Options) error {
+	if err := c.readSchema(ctx, fsys, slices.Concat(dirs...)); err != nil {
+		return err
 	}
+	c.Tables = nil
 	for i, n := range c.Nodes {
-		if err := c.account(fsys, nodes[i], n.Folders, tag); err != nil {
-			return nil, err
+		if err := c.account(fsys, dirs[i], n.Folders, o.Snapshot); err != nil {
+			return err
 		}
+		if c.scylla {
+			n.Folders = c.adoptRoles(fsys, n.Folders)
+		}
+		c.Tables = append(c.Tables, n.Folders...)
 	}
-	return c, c.CheckSupported(o)
+	var err error
+	if c.scylla && o.Roles {
+		err = c.completeRoles(ctx, fsys, o.Scratch)
+	}
+	if err = cmp.Or(err, c.CheckSupported(o)); err != nil || !c.scylla {
+		return err
+	}
+	return c.checkScyllaFiles(fsys)
 }
 
 func (c *Cluster) add(n *Node) error {
@@ -147,20 +163,10 @@ func snapshotFolders(fsys vfs.FS, dir string, live []folder.Listed, tag string) 
 func readNode(ctx context.Context, fsys vfs.FS, dir string, folders []folder.Listed) (*Node, error) {
 	n := &Node{Dir: dir, Folders: folders}
 	read := func(table string, keys ...string) ([]schema.Record, error) {
-		var dirs []string
-		for _, f := range folders {
-			if f.Keyspace == "system" && f.Table == table {
-				dirs = append(dirs, f.Dir)
-			}
-		}
-		records, err := readRecords(ctx, fsys, dirs, keys, time.Now().Unix())
-		if err != nil {
-			err = fmt.Errorf("system.%s: %w", table, err)
-		}
-		return records, err
+		return readTable(ctx, fsys, folders, "system", table, keys...)
 	}
 	local, err := read("local", "key")
-	if err != nil || len(local) == 0 || local[0]["tokens"] == nil {
+	if err != nil || len(local) == 0 || local[0]["tokens"] == nil || local[0]["partitioner"] == nil {
 		return n, err
 	}
 	if string(local[0]["bootstrapped"]) == "DECOMMISSIONED" {

@@ -13,9 +13,9 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// ForeignFunctions returns the schema changes that create the functions and aggregates of a Cassandra cluster. A function that Helenus
-// cannot run is added to f.Left, and causes an error unless the options allow skipping it.
-func ForeignFunctions(f *foreign.Data, o foreign.Options) (changes []schema.Change, err error) {
+// foreignFunctions returns the schema changes that create the functions and aggregates of a Cassandra cluster. A function that Helenus
+// cannot run is added to f.Left.
+func foreignFunctions(f *foreign.Data) (changes []schema.Change, err error) {
 	s, err := f.Schema()
 	if err != nil {
 		return nil, err
@@ -36,10 +36,11 @@ func ForeignFunctions(f *foreign.Data, o foreign.Options) (changes []schema.Chan
 			changes = append(changes, res.Change)
 		}
 	}
-	return changes, f.CheckSupported(o)
+	return changes, nil
 }
 
-// WholeSchema returns the schema of a Cassandra cluster, including its materialized views and functions.
+// WholeSchema returns the schema of a Cassandra cluster, including its materialized views and functions. A view or function that Helenus
+// cannot create moves to f.Left, and causes an error unless the options allow skipping it.
 func WholeSchema(f *foreign.Data, o foreign.Options) (*schema.Snapshot, error) {
 	s, err := f.Schema()
 	env := &schema.Env{Views: true, Now: time.Now().UnixMicro(), NewID: func() (id schema.UUID) {
@@ -50,28 +51,35 @@ func WholeSchema(f *foreign.Data, o foreign.Options) (*schema.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	functions, err := ForeignFunctions(f, o)
+	functions, err := foreignFunctions(f)
 	if err == nil {
 		s, err = schema.Restore(s, functions, 0)
 	}
 	if err != nil {
 		return nil, err
 	}
-	for _, text := range f.Views {
+	views := f.Views
+	f.Views = nil
+	for _, text := range views {
 		var res schema.Result
 		// Any partitioner will do, because a definition contains no tokens.
 		change, err := PlanChange(s, token.Murmur3{}, text)
 		if err == nil {
 			res, err = change(s, env)
 		}
-		if err == nil && !res.NoOp {
+		if err != nil {
+			name, _, _ := strings.Cut(strings.TrimPrefix(text, "CREATE MATERIALIZED VIEW IF NOT EXISTS "), " ")
+			f.Left = append(f.Left, fmt.Sprintf("views: %s: %v", name, err))
+			continue
+		}
+		if f.Views = append(f.Views, text); !res.NoOp {
 			s, err = schema.Apply(s, res.Change)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%w\n%s", err, text)
 		}
 	}
-	return s, nil
+	return s, f.CheckSupported(o)
 }
 
 // PlanChange plans a CREATE MATERIALIZED VIEW, CREATE FUNCTION or CREATE AGGREGATE statement, and returns the function that computes its

@@ -244,15 +244,16 @@ func checkReplication(replicas map[string]int) error {
 func restoreCommand() *cobra.Command {
 	var f clusterFlags
 	var o backup.RestoreOptions
-	var name string
+	var name, as string
+	var tables []string
 	var once bool
 	cmd := storeCommand("restore", "Bring a backup into a running cluster of any size", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
-		if err := checkReplication(o.Replication); err != nil {
+		excerpt, err := parseExcerpt(cmd, tables, o.Keyspaces, as)
+		if err := cmp.Or(err, checkReplication(o.Replication)); err != nil {
 			return usageError{err, cmd}
 		}
 		var m *backup.Manifest
 		if !once {
-			var err error
 			if m, err = backup.Choose(ctx, s, name); err != nil {
 				return err
 			}
@@ -264,9 +265,12 @@ func restoreCommand() *cobra.Command {
 		bar := progressbar.New(cmd.OutOrStdout(), progressbar.Bytes)
 		defer bar.Close()
 		o.Jobs, o.Report = f.jobs, &backup.Report{Out: bar}
-		if once {
+		switch {
+		case once:
 			m, err = backup.RestoreOnce(ctx, c, s, name, o)
-		} else {
+		case excerpt != nil:
+			err = backup.RestoreExcerpt(ctx, c, s, m, *excerpt, o)
+		default:
 			err = backup.Restore(ctx, c, s, m, o)
 		}
 		if err == nil && m == nil {
@@ -278,12 +282,14 @@ func restoreCommand() *cobra.Command {
 	})
 	cmd.Long = cmd.Short + ". All nodes must be up.\n" +
 		"Missing keyspaces and tables are created. A table that exists must be empty, unless --merge is given. Roles and permissions\n" +
-		"are merged with those of the cluster. Keep clients from writing until the restore has ended. After a failure, run the same\n" +
-		"command to continue." + storeHelp
+		"are merged with those of the cluster. Keep clients from writing to the restored tables until the end. After a failure,\n" +
+		"run the same command to continue." + storeHelp
 	f.add(cmd)
 	fs := cmd.Flags()
 	fs.StringVar(&name, "name", "", "name of the backup (default: the newest)")
 	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "restore only these keyspaces; system_auth has the roles")
+	fs.StringSliceVar(&tables, "table", nil, "restore only this table, KEYSPACE.TABLE")
+	fs.StringVar(&as, "as", "", "restore the --table or the --keyspace under this name, beside the original")
 	fs.BoolVar(&once, "once", false, "do nothing if this cluster was restored from the store before, or has written backups there")
 	fs.BoolVar(&o.NoRoles, "no-roles", false, "leave out roles and permissions")
 	fs.StringToIntVar(&o.Replication, "replication", nil, "replicas of the keyspaces that are created, DC=N,... (default: as in the backup)")

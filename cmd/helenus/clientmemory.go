@@ -1,12 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"slices"
 	"sync"
+
+	"github.com/helenusdb/helenus/internal/cgroup"
 )
 
 // clientVerbs lists the verbs that talk to a running node, and so may run in that node's container.
@@ -21,10 +24,30 @@ const clientPart, clientBase = 6, 12 << 20
 // A client with a container to itself may need more than its share, and a fixed limit would then make the collector run all the time. So
 // after each collection, the limit is set a little above the live heap if that is larger.
 func boundClient(verb string, container int64) (end func()) {
-	if container == 0 || !slices.Contains(clientVerbs, verb) || os.Getenv("GOMEMLIMIT") != "" || os.Getenv("GOGC") != "" {
+	if container == 0 || !slices.Contains(clientVerbs, verb) || collectorIsSet() {
 		return func() {}
 	}
-	b := &heapBound{share: container / clientPart}
+	return boundHeap(container / clientPart)
+}
+
+// collectorIsSet reports whether the user has chosen the pace of the garbage collector.
+func collectorIsSet() bool { return os.Getenv("GOMEMLIMIT") != "" || os.Getenv("GOGC") != "" }
+
+// paceCollector lets garbage pile up to the given size in bytes, or to a client's share of its container. That saves much time if the live
+// heap is small and the garbage plentiful. It returns a function that ends this.
+func paceCollector(heap int64) (end func()) {
+	if collectorIsSet() {
+		return func() {}
+	}
+	unbind, before := boundHeap(min(heap, cmp.Or(cgroup.MemoryLimit()/clientPart, heap))), debug.SetGCPercent(-1)
+	return func() {
+		debug.SetGCPercent(before)
+		unbind()
+	}
+}
+
+func boundHeap(share int64) (end func()) {
+	b := &heapBound{share: share}
 	before := debug.SetMemoryLimit(-1)
 	b.adjust()
 	return func() {

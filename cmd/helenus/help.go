@@ -12,8 +12,8 @@ import (
 // verbGroups are the headings of --help, with their verbs in order.
 var verbGroups = []struct{ title, verbs string }{
 	{"Run a node", "start demo test-server cassandra ccm-home"},
-	{"Work with a running cluster", "cqlsh nodetool backup restore feed bench shrink diagnose"},
-	{"Come from Cassandra", "import migrate"},
+	{"Work with a running cluster", "cqlsh nodetool backup restore unload load feed bench shrink diagnose"},
+	{"Come from Cassandra", "import migrate schema"},
 	{"Tools", "sstable fql metadata tokens hash-password keygen decrypt"},
 	{"About this program", "settings version help"},
 }
@@ -25,13 +25,16 @@ var examples = map[string][]string{
 	"cassandra":     {"cassandra -f -Dcassandra.logdir=logs"},
 	"ccm-home":      {"ccm-home cassandra", "ccm-home ~/.ccm/repository/5.0.6"},
 	"backup":        {"backup /mnt/backups --name monday", "backup list /mnt/backups"},
-	"restore":       {"restore /mnt/backups --name monday --keyspace shop"},
+	"restore":       {"restore /mnt/backups --name monday --keyspace shop", "restore /mnt/backups --table shop.orders --as shop.orders_monday"},
+	"unload":        {"unload shop.orders orders.parquet", "unload 'SELECT id, total FROM shop.orders' --format jsonl"},
+	"load":          {"load shop.orders orders.csv.gz", "load shop.trips trips.parquet --create --key id"},
 	"feed":          {"feed tail orders", "feed tail orders --until-now"},
 	"diagnose":      {"diagnose", "diagnose report.zip --host 10.0.0.1 --admin-token-file token"},
 	"shrink":        {"shrink 'db-%d.db-nodes.shop.svc.cluster.local' --keep 3 --admin-token-file token"},
 	"import":        {"import /var/lib/cassandra/data --data-dir data"},
 	"migrate":       {"migrate node1/data node2/data node3/data"},
 	"sstable":       {"sstable dump data/shop/items-*/nb-1-big-Data.db", "sstable load backup/shop/items --nodes 10.0.0.1"},
+	"schema":        {"schema convert described.cql"},
 	"keygen":        {"keygen /etc/helenus/node.key"},
 	"decrypt":       {"decrypt --key node.key data/shop/items-*/snapshots/monday items"},
 	"hash-password": {"hash-password --environment-var PASSWORD"},

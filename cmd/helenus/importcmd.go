@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"net/netip"
@@ -33,8 +34,8 @@ func importCommand() *cobra.Command {
 	def := config.Default()
 	cmd := &cobra.Command{
 		Use:   "import DIR...",
-		Short: "Import the data directories of a drained Cassandra node, schema included",
-		Long: "Import the data directories of a drained node of Cassandra 3.0 to 5.0: keyspaces, types, tables, indexes and\n" +
+		Short: "Import the data directories of a drained Cassandra or ScyllaDB node, schema included",
+		Long: "Import the data directories of a drained node of Cassandra 3.0 to 5.0 or ScyllaDB: keyspaces, types, tables, indexes and\n" +
 			"materialized views. Tables keep their ids. Cassandra's files stay unchanged: on the same volume they are linked,\n" +
 			"which takes no space. No node may be running on --data-dir. After a failure, run the same command to continue.\n" +
 			"For a cluster of several nodes, use helenus migrate.",
@@ -46,6 +47,7 @@ func importCommand() *cobra.Command {
 	fs.StringVar(&f.rack, "rack", def.Rack, "rack")
 	fs.String("data-dir", def.DataDir, "folder of the data")
 	fs.String("cluster-name", def.ClusterName, "name of the cluster")
+	fs.StringVar(&o.Snapshot, "snapshot", "", "take the snapshot of this name in place of the live files")
 	fs.BoolVar(&o.Skip, "skip-unsupported", false, skipUnsupportedHelp)
 	fs.BoolVar(&o.IgnoreLog, "ignore-commitlog", false, "ignore a commit log that holds writes")
 	fs.BoolVar(&o.Roles, "roles", false, "also import roles, their passwords and their permissions")
@@ -65,12 +67,13 @@ func importCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		defer offerScratch(&o, "")()
 		// Check the source first, so that a failed import creates no folder.
 		found, err := foreign.Read(ctx, vfs.OS{}, dirs, o)
 		if err != nil {
 			return err
 		}
-		functions, err := migration.ForeignFunctions(found, o)
+		whole, err := migration.WholeSchema(found, o)
 		if err != nil {
 			return err
 		}
@@ -94,7 +97,7 @@ func importCommand() *cobra.Command {
 		bar := progressbar.New(cmd.OutOrStdout(), progressbar.Bytes)
 		defer bar.Close()
 		tables, sstables, done := 0, 0, int64(0)
-		sizes, total := dataSizes(dirs)
+		sizes, total := dataSizes(found)
 		bar.Set(0, total)
 		o.Progress = func(t *schema.Table, n int) {
 			tables, sstables, done = tables+1, sstables+n, done+sizes[t.Keyspace+"."+t.Name]
@@ -110,14 +113,15 @@ func importCommand() *cobra.Command {
 				return fmt.Errorf("all tables were imported, but not a materialized view: %w\n%s", err, text)
 			}
 		}
-		for _, c := range functions {
+		for _, c := range whole.Changes() {
+			if _, isFunction := c.(*schema.PutFunction); !isFunction {
+				continue
+			}
 			if err := node.Schemas.CreateMissing(ctx, c); err != nil {
 				return fmt.Errorf("all tables were imported, but not a function: %w", err)
 			}
 		}
-		for _, what := range slices.Concat(found.Left, found.Notes) {
-			fmt.Fprintf(cmd.OutOrStdout(), "left out: %s\n", what)
-		}
+		printDifferences(cmd.OutOrStdout(), found)
 		if found.HasRoles() && !o.Roles {
 			log.Warn("Roles and permissions were not imported: run the command again with --roles to import them")
 		}
@@ -138,19 +142,36 @@ func importCommand() *cobra.Command {
 	return cmd
 }
 
-// dataSizes returns the size in bytes of each user table in the given data directories, keyed by KEYSPACE.TABLE, and the total size. The
-// sizes only serve to show progress, so unreadable files are skipped.
-func dataSizes(dirs []string) (sizes map[string]int64, total int64) {
+// offerScratch lets an import create a temporary folder in parent, or in the system's if that is "". The result removes the folder.
+func offerScratch(o *foreign.Options, parent string) (remove func()) {
+	var dir string
+	o.Scratch = func() (_ string, err error) {
+		dir, err = os.MkdirTemp(parent, "helenus-import-")
+		return vfs.Slashed(dir), err
+	}
+	return func() { os.RemoveAll(dir) }
+}
+
+// printDifferences lists what an import translates or leaves out.
+func printDifferences(out io.Writer, found *foreign.Data) {
+	for _, what := range found.Changed() {
+		fmt.Fprintf(out, "changed: %s\n", what)
+	}
+	for _, what := range slices.Concat(found.Left, found.Notes) {
+		fmt.Fprintf(out, "left out: %s\n", what)
+	}
+}
+
+// dataSizes returns the size in bytes of each user table, keyed by KEYSPACE.TABLE, and the total size. The sizes only serve to show
+// progress, so unreadable files are skipped.
+func dataSizes(found *foreign.Data) (sizes map[string]int64, total int64) {
 	sizes = map[string]int64{}
-	for _, dir := range dirs {
-		files, _ := fs.Glob(os.DirFS(dir), "*/*/*-Data.db")
+	for _, t := range found.Tables {
+		files, _ := fs.Glob(os.DirFS(t.Dir), "*-Data.db")
 		for _, file := range files {
-			file = filepath.Join(dir, file)
-			if info, err := os.Stat(file); err == nil {
-				if at := placeOf(filepath.Dir(file)); !schema.IsSystem(at.keyspace) {
-					sizes[at.keyspace+"."+at.table] += info.Size()
-					total += info.Size()
-				}
+			if info, err := os.Stat(filepath.Join(t.Dir, file)); err == nil && !schema.IsSystem(t.Keyspace) {
+				sizes[t.Keyspace+"."+t.Table] += info.Size()
+				total += info.Size()
 			}
 		}
 	}

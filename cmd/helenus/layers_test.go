@@ -44,7 +44,9 @@ var allowedImports = map[string]string{
 		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks internal/testutil/faults storage/format " +
 		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
 		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka cluster/instance/outside " +
-		"cmd/helenus/internal/objectstore cmd/helenus/internal/image cmd/helenus/internal/firststart",
+		"cmd/helenus/internal/objectstore cmd/helenus/internal/image cmd/helenus/internal/firststart cmd/helenus/internal/schemaconvert " +
+		"cmd/helenus/internal/bulk cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile " +
+		"cmd/helenus/internal/bulk/valuetext cql/client/remote cql/client/script",
 	"cmd/helenus/internal/firststart": "cluster cluster/instance cluster/instance/secret cluster/metadata cmd/helenus/internal/cqlsh cql " +
 		"internal/textfile storage/vfs",
 	"cmd/helenus/internal/objectstore": "storage/vfs cmd/helenus/internal/awskeys",
@@ -55,16 +57,28 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/kafka":      "cluster/feed cluster/feed/envelope cluster/instance/sinks cluster/metadata cql/token cmd/helenus/internal/awskeys",
 	"cmd/helenus/internal/management": "cluster cluster/admin cluster/metadata cluster/ring cql cql/certs storage/vfs",
 	"cmd/helenus/internal/cqlsh": "cmd/helenus/internal/cqlsh/csvcopy cql cql/certs cql/client cql/client/display cql/client/remote cql/client/script " +
-		"internal/textfile cql/types cql/wire parser parser/complete",
-	"cmd/helenus/internal/cqlsh/csvcopy": "cql cql/client cql/client/display cql/client/remote cql/client/script cql/types cql/wire",
-	"cmd/helenus/fql":                    "cql cql/audit cql/client cql/types cql/wire",
-	"cmd/helenus/internal/loader":        "cluster cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row storage/sstable storage/vfs",
-	"cluster/instance/lastbackup":        "cluster/admin storage/vfs storage/smallfile",
-	"cluster/instance/protections":       "storage/vfs storage/smallfile",
-	"cluster/instance/outside":           "",
-	"cluster/instance/rehearsal":         "",
+		"internal/textfile cql/types cql/wire parser parser/complete cql/portable",
+	"cmd/helenus/internal/cqlsh/csvcopy": "cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/tableio cmd/helenus/internal/bulk/valuetext " +
+		"cql cql/client/display cql/client/remote cql/client/script cql/types cql/wire",
+	"cmd/helenus/internal/bulk": "cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile cmd/helenus/internal/bulk/tableio " +
+		"cmd/helenus/internal/bulk/valuetext cmd/helenus/internal/progressbar cql cql/client cql/client/remote " +
+		"cql/client/script cql/schema cql/types cql/wire storage/vfs",
+	"cmd/helenus/internal/bulk/csvtext":     "",
+	"cmd/helenus/internal/bulk/parquetfile": "cmd/helenus/internal/bulk/valuetext cql/types cql/wire",
+	"cmd/helenus/internal/bulk/rowfile": "cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/parquetfile " +
+		"cmd/helenus/internal/bulk/valuetext cql/client/script cql/types cql/wire internal/textfile",
+	"cmd/helenus/internal/bulk/tableio":   "cql cql/client cql/client/remote cql/wire",
+	"cmd/helenus/internal/bulk/valuetext": "cql/client/display cql/types",
+	"cmd/helenus/internal/schemaconvert":  "cql/client/script cql/portable cql/schema cql/token parser planner",
+	"cql/portable":                        "cql/client/script cql/schema cql/types",
+	"cmd/helenus/fql":                     "cql cql/audit cql/client cql/types cql/wire",
+	"cmd/helenus/internal/loader":         "cluster cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row storage/sstable storage/vfs",
+	"cluster/instance/lastbackup":         "cluster/admin storage/vfs storage/smallfile",
+	"cluster/instance/protections":        "storage/vfs storage/smallfile",
+	"cluster/instance/outside":            "",
+	"cluster/instance/rehearsal":          "",
 
-	"cmd/helenus/internal/backup": "storage/folder cmd/helenus/internal/objectstore " +
+	"cmd/helenus/internal/backup": "storage/folder cmd/helenus/internal/objectstore cql/types " +
 		"cluster cluster/admin cluster/foreign cluster/ring cluster/system cmd/helenus/internal/progressbar cmd/helenus/nodetool " +
 		"cql/schema cql/token storage/folder storage/merge storage/row storage/sstable storage/vfs storage/crypt",
 	"cmd/helenus/nodetool":             "cluster/admin cmd/helenus/internal/progressbar cql cql/audit cql/certs cql/guardrail internal/textfile cql/types",
@@ -201,7 +215,7 @@ var allowedImports = map[string]string{
 		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
 	"cluster/feed/envelope": "cql/schema cql/types storage/request storage/row",
 	"cluster/foreign": "storage/snapshot cluster/ring cluster/system cql/schema cql/token cql/types storage/commitlog storage/folder storage/offline " +
-		"storage/sstable storage/transfer storage/vfs",
+		"storage/sstable storage/transfer storage/vfs storage/row cql/auth cql/portable",
 	"cluster/instance/keysource": "cluster/instance/outside cluster/instance/secret cql/certs storage/crypt",
 	"cluster/instance/secret":    "cluster/instance/outside internal/textfile",
 	"cluster/internal/atrest":    "cluster/admin storage/crypt storage/disks storage/vfs storage/smallfile",

@@ -5,12 +5,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
-	"os"
 	"os/signal"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -27,8 +23,7 @@ const maxLoadConnections = 1024
 
 func loadCommand() *cobra.Command {
 	var o loader.NodeOptions
-	var level, ca, certificate string
-	var port int
+	var c cqlFlags
 	cmd := &cobra.Command{
 		Use: "load FILE...", Short: "Write SSTables into any CQL cluster, in place of sstableloader", Args: cobra.MinimumNArgs(1),
 		Long: "Write the SSTables of one table into any CQL cluster, with their timestamps, TTLs and tombstones. The table must\n" +
@@ -38,37 +33,19 @@ func loadCommand() *cobra.Command {
 			"Rows that were deleted since can come back, if their tombstones have been purged.",
 	}
 	f := cmd.Flags()
-	f.StringSliceVarP(&o.Nodes, "nodes", "d", []string{"127.0.0.1"}, "nodes to connect to, HOST[:PORT],...")
-	f.IntVarP(&port, "port", "p", 9042, "CQL port")
-	f.StringVarP(&o.Client.User, "username", "u", "", "role to log in as")
-	f.StringVar(&o.Client.Password, "password", "", "its password (default: HELENUS_PASSWORD)")
-	f.StringVar(&ca, "tls-ca", "", "use TLS, and trust the certificates in this PEM file")
-	f.StringVar(&certificate, "tls-cert", "", "use TLS, with the client's certificate and key in this PEM file")
+	c.add(cmd)
+	f.Lookup("consistency").Usage += "; for a data folder it is QUORUM unless given"
 	f.StringVarP(&o.Keyspace, "target-keyspace", "k", "", "keyspace to load into")
 	f.StringVar(&o.Table, "target-table", "", "table to load into")
-	f.StringVar(&level, "consistency", "LOCAL_QUORUM", "consistency level; for a data folder it is QUORUM unless given")
 	f.IntVar(&o.Connections, "connections", 16, "statements at a time")
-	f.IntVar(&o.Rate, "rate", 0, "rows per second; 0 is no limit")
 	f.BoolVar(&o.SkipMissing, "skip-missing-columns", false, "leave out the columns that the table lacks")
 	f.StringSliceVar(&o.Only, "only", nil, "of a data folder, load only these, KEYSPACE[.TABLE],...")
 	f.BoolVar(&o.Force, "force", false, "with --only, also load what could undo a later change, such as a TRUNCATE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		var ok bool
-		if o.Consistency, ok = cql.ParseConsistency(level); !ok {
-			return usageError{fmt.Errorf("%q is no consistency level", level), cmd}
-		}
-		if len(o.Nodes) == 0 || o.Connections < 1 || o.Connections > maxLoadConnections || o.Rate < 0 {
-			return usageError{fmt.Errorf("expected a node, 1 to %d connections, and a rate from 0", maxLoadConnections), cmd}
-		}
-		for i, host := range o.Nodes {
-			if _, _, err := net.SplitHostPort(host); err != nil {
-				o.Nodes[i] = net.JoinHostPort(strings.Trim(host, "[]"), strconv.Itoa(port))
-			}
-		}
-		o.Client.Password = cmp.Or(o.Client.Password, os.Getenv("HELENUS_PASSWORD"))
-		if o.Client.TLS, err = loaderTLS(ca, certificate); err != nil {
+		if err := c.read(cmd, o.Connections, maxLoadConnections); err != nil {
 			return err
 		}
+		o.Nodes, o.Client, o.Consistency, o.Rate = c.nodes, c.client, c.consistency, c.rate
 		if cluster.IsNodeFolder(vfs.OS{}, vfs.Slashed(args[0])) {
 			return loadNode(cmd, args, o)
 		}

@@ -47,7 +47,7 @@ func run(args []string) int {
 	if !startsNode { // setting up the flags of the other verbs would delay a node's start by a millisecond
 		root.AddCommand(demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
 		root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
-		root.AddCommand(keygenCommand(), decryptCommand(), feedCommand(), diagnoseCommand())
+		root.AddCommand(keygenCommand(), decryptCommand(), feedCommand(), diagnoseCommand(), schemaCommand(), unloadCommand(), bulkLoadCommand())
 	}
 	arrange(root)
 	if len(args) > 0 {

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,7 +21,6 @@ func migrateCommand() *cobra.Command {
 	var f clusterFlags
 	var o backup.MigrateOptions
 	var reading foreign.Options
-	var tag string
 	cmd := &cobra.Command{
 		Use:   "migrate DIR...",
 		Short: "Move a Cassandra cluster into a running cluster: from its data directories, or live while its clients go on",
@@ -39,7 +37,7 @@ func migrateCommand() *cobra.Command {
 	}
 	f.add(cmd)
 	fs := cmd.Flags()
-	fs.StringVar(&tag, "snapshot", "", "take the snapshot of this name in each directory")
+	fs.StringVar(&reading.Snapshot, "snapshot", "", "take the snapshot of this name in each directory")
 	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "copy only these keyspaces")
 	fs.BoolVar(&reading.Roles, "roles", false, "also copy roles, their passwords and their permissions")
 	fs.StringToIntVar(&o.Replication, "replication", nil, "replicas of the keyspaces that are created, DC=N,... (default: as in Cassandra)")
@@ -64,7 +62,8 @@ func migrateCommand() *cobra.Command {
 				return err
 			}
 		}
-		from, err := foreign.ReadCluster(ctx, vfs.OS{}, nodes, tag, reading)
+		defer offerScratch(&reading, o.TempDir)()
+		from, err := foreign.ReadCluster(ctx, vfs.OS{}, nodes, reading)
 		if err != nil {
 			return err
 		}
@@ -77,9 +76,7 @@ func migrateCommand() *cobra.Command {
 			return err
 		}
 		out := cmd.OutOrStdout()
-		for _, what := range slices.Concat(from.Left, from.Notes) {
-			fmt.Fprintf(out, "left out: %s\n", what)
-		}
+		printDifferences(out, from.Data)
 		if reading.Roles && len(o.Keyspaces) > 0 {
 			o.Keyspaces = append(o.Keyspaces, "system_auth")
 		} else if !reading.Roles && from.HasRoles() {

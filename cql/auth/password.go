@@ -17,7 +17,7 @@ import (
 
 // Role holds the properties of a role that a login needs.
 type Role struct {
-	// SaltedHash is a bcrypt hash, or "" for a role without a password.
+	// SaltedHash is a hash that CanVerify accepts, or "" for a role without a password.
 	SaltedHash string
 	CanLogin   bool
 	Superuser  bool
@@ -51,7 +51,7 @@ func NewPassword(lookup func(name string) (Role, bool, error), parallel int) (*P
 		return nil, err
 	}
 	return &Password{
-		Lookup: lookup, dummy: dummy, compare: bcrypt.CompareHashAndPassword, slots: fair.NewQueue(parallel),
+		Lookup: lookup, dummy: dummy, compare: comparison(dummy), slots: fair.NewQueue(parallel),
 		key: []byte(rand.Text()),
 	}, nil
 }

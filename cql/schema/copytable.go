@@ -9,7 +9,6 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // CopyDef is a CREATE TABLE ... LIKE statement. The fields Keyspace and Name give the new table, and the fields FromKeyspace and From give
@@ -86,11 +85,10 @@ func copyColumns(from *Table, k *Keyspace, name string) (*Table, error) {
 	var err error
 	t.edit(func(c *Column) *Column {
 		n := *c
-		n.Keyspace, n.Table, n.DroppedAt, n.Type = k.Name, name, math.MinInt64, movedType(c.Type, k.Name)
+		n.Keyspace, n.Table, n.DroppedAt, n.Type = k.Name, name, math.MinInt64, MovedType(c.Type, k.Name)
 		usedTypes(c.Type, used)
 		if m := c.Mask; m != nil {
-			n.Mask = NewMask(m.Keyspace, m.Name, nil, m.Values)
-			n.Mask.Types = sliceutil.Append(n.Mask.Types, m.Types, func(arg *types.Type) *types.Type { return movedType(arg, k.Name) })
+			n.Mask = NewMask(m.Keyspace, m.Name, movedTypes(m.Types, k.Name), m.Values)
 			if m.Keyspace != "system" && m.Keyspace != k.Name {
 				err = cql.Invalidf("Masking function %s doesn't belong to the same keyspace as the table %s.%s", m, k.Name, name)
 			}
@@ -107,21 +105,6 @@ func copyColumns(from *Table, k *Keyspace, name string) (*Table, error) {
 		}
 	}
 	return t, err
-}
-
-// movedType returns a copy of t in which all user types belong to the given keyspace.
-func movedType(t *types.Type, keyspace string) *types.Type {
-	if len(t.Elems) == 0 {
-		return t
-	}
-	n := *t
-	if n.Elems = make([]*types.Type, len(t.Elems)); t.Kind == types.UDT {
-		n.Keyspace = keyspace
-	}
-	for i, e := range t.Elems {
-		n.Elems[i] = movedType(e, keyspace)
-	}
-	return &n
 }
 
 // differentType returns the name of a user type within t that has a different definition in keyspace k, or "" if there is none.

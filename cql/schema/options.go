@@ -47,6 +47,16 @@ func DefaultOptions() Options {
 	}
 }
 
+// ParseOptions returns the options of a table that is created with the given properties, or the error about one of their values.
+func ParseOptions(list []Property) (Options, error) {
+	o := DefaultOptions()
+	p, err := newProperties(list)
+	if err == nil {
+		err = setOptions(&Env{}, p, &o, true)
+	}
+	return o, cmp.Or(err, o.validate())
+}
+
 // setOptions applies the properties p of a WITH clause to the table options o. For a new table, the parameter "created" is true and o
 // holds the defaults. Otherwise o holds the table's current options. Source:
 // org.apache.cassandra.cql3.statements.schema.TableAttributes.build.

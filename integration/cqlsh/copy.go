@@ -15,22 +15,8 @@ import (
 )
 
 // measureCopy lets each shell load a file into a table of its own on one Helenus, and write that table out again.
-func measureCopy(ours, theirs shell, rows int) (err error) {
-	dir, err := os.MkdirTemp("", "cqlsh")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	if err := writeRows(filepath.Join(dir, "in.csv"), rows); err != nil {
-		return err
-	}
-	node, err := start.In(filepath.Join(dir, "data"))
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, node.Stop()) }()
-	const table = "CREATE TABLE k.%s (id int PRIMARY KEY, at timestamp, n bigint, name text, price double);"
-	schema := "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};" + fmt.Sprintf(table+table, "ours", "theirs")
+func measureCopy(ours, theirs shell, rows int, dir string, node *start.Node) error {
+	schema := keyspaceK + fmt.Sprintf(tableOfRows+tableOfRows, "ours", "theirs")
 	if out, err := ours.command(dir, node.Address, "-e", schema).CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
@@ -60,6 +46,29 @@ func measureCopy(ours, theirs shell, rows int) (err error) {
 	}
 	fmt.Println("Both exports have the same rows.")
 	return nil
+}
+
+const (
+	keyspaceK   = "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"
+	tableOfRows = "CREATE TABLE k.%s (id int PRIMARY KEY, at timestamp, n bigint, name text, price double);"
+)
+
+// withRows calls work with a new node, and a folder whose file in.csv has rows for tableOfRows.
+func withRows(rows int, work func(dir string, node *start.Node) error) (err error) {
+	dir, err := os.MkdirTemp("", "cqlsh")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if err := writeRows(filepath.Join(dir, "in.csv"), rows); err != nil {
+		return err
+	}
+	node, err := start.In(filepath.Join(dir, "data"))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, node.Stop()) }()
+	return work(dir, node)
 }
 
 func writeRows(path string, rows int) error {

@@ -24,6 +24,7 @@ var (
 	python    = flag.String("python", "cqlsh", "the real cqlsh")
 	cassandra = flag.String("cassandra", "", "host:port of a Cassandra")
 	copyRows  = flag.Int("copy", 0, "measure COPY of so many rows")
+	bulkRows  = flag.Int("bulk", 0, "measure helenus load and unload of so many rows")
 	fields    = flag.Int("fields", 0, "load so many generated fields with both shells")
 	seed      = flag.Uint64("seed", sampleSeed, "the seed of the fields")
 )
@@ -36,7 +37,9 @@ func main() {
 		ours, theirs := shell{binary, "cqlsh"}, shell{*python}
 		switch {
 		case *copyRows > 0:
-			err = measureCopy(ours, theirs, *copyRows)
+			err = withRows(*copyRows, func(dir string, node *start.Node) error { return measureCopy(ours, theirs, *copyRows, dir, node) })
+		case *bulkRows > 0:
+			err = measureBulk(ours, theirs, *bulkRows)
 		case *fields > 0:
 			err = compareFields(ours, theirs, *fields, *seed)
 		default:

@@ -28,7 +28,7 @@ var here = strings.NewReplacer(
 )
 
 // onlyParsed are commands that need more than a node. They run with --help, which checks their verbs and flags.
-var onlyParsed = regexp.MustCompile(`^helenus (import|migrate .*/|backup (s3|az):|fql (replay|compare)|sstable (scrub|split)|start --data-dir NEW-FOLDER|bench)`)
+var onlyParsed = regexp.MustCompile(`^helenus (import|schema convert|migrate .*/|backup (s3|az):|fql (replay|compare)|sstable (scrub|split)|start --data-dir NEW-FOLDER|bench)`)
 
 // notRun are commands of other programs, those for Cassandra, and those that need what an earlier one would have made.
 var notRun = regexp.MustCompile(`^(make|go|docker|helm|kubectl|ccm|medusa|curl|export AWS)\b|# .*Cassandra|KEYSPACE TABLE|cdcrelease|ROLE alice`)

@@ -120,7 +120,6 @@ func (x *bigIndex) sample() (*summary, error) {
 		s.last = append(s.last[:0], e.key...)
 		pos = next
 	}
-	s.fullSize = len(starts)
 	for _, o := range starts {
 		s.offsets = binary.LittleEndian.AppendUint32(s.offsets, o+uint32(4*len(starts)))
 	}

@@ -10,7 +10,6 @@ const maxSummary = 2 << 30
 type summary struct {
 	interval int // number of keys per sample
 	level    int // 128 if no sample was removed
-	fullSize int
 	// The field "bytes" holds the samples. The field "offsets" holds a little-endian uint32 for each sample, which is len(offsets) plus
 	// the sample's position in "bytes".
 	offsets, bytes []byte
@@ -22,7 +21,8 @@ func parseSummary(b []byte, name string) (*summary, error) {
 	c := cursor{b: b, file: name}
 	s := &summary{interval: int(c.i32())}
 	n, size := int(c.i32()), c.i64()
-	s.level, s.fullSize = int(c.i32()), int(c.i32())
+	s.level = int(c.i32())
+	c.i32() // the number of samples before any was removed
 	if c.err != nil {
 		return nil, c.err
 	}

@@ -256,12 +256,10 @@ func (c *verifier) entry(p *partition, in *indexed, name string) error {
 		return nil
 	}
 	key, at := c.summary.entry(c.sample)
-	if full := c.summary.level == 128; full && c.n%c.summary.interval == 0 || at == in.at {
+	// Reads do not depend on the distance or the stated number of the samples. ScyllaDB chooses its samples by the size of the data.
+	if c.n == 0 && c.summary.level == 128 || at == in.at {
 		if at != in.at || !bytes.Equal(key, p.Key) {
 			return corrupt(c.r.desc.File(CompSummary), 0, "sample %d is not of key %x at %d", c.sample, p.Key, in.at)
-		}
-		if full && c.n%c.summary.interval != 0 {
-			return corrupt(c.r.desc.File(CompSummary), 0, "sample %d is of entry %d", c.sample, c.n)
 		}
 		c.sample++
 	}
@@ -278,14 +276,11 @@ func (c *verifier) ends(first, last []byte) error {
 	switch x := c.r.index.(type) {
 	case *bigIndex:
 		s, name := c.summary, c.r.desc.File(CompSummary)
-		if c.sample != s.len() {
+		if c.sample != s.len() || s.len() == 0 && c.n > 0 && s.level == 128 {
 			return corrupt(name, 0, "sample %d is not of any key", c.sample)
 		}
 		if !bytes.Equal(s.first, first) || !bytes.Equal(s.last, last) {
 			return corrupt(name, 0, "keys %x to %x, the data has %x to %x", s.first, s.last, first, last)
-		}
-		if want := ceilDiv(int64(c.n), int64(s.interval)); int64(s.fullSize) != want || s.level == 128 && s.len() != int(want) {
-			return corrupt(name, 0, "%d samples of %d keys, one every %d", s.fullSize, c.n, s.interval)
 		}
 	case *tries:
 		if x.count != int64(c.n) || !bytes.Equal(x.first, first) || !bytes.Equal(x.last, last) {

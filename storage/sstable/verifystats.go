@@ -2,6 +2,7 @@ package sstable
 
 import (
 	"math"
+	"path"
 
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
@@ -99,6 +100,9 @@ func (s *seen) compare(r *Reader) error {
 	if partitions != s.partitions {
 		return fail("the number of partitions", partitions, s.partitions)
 	}
+	if _, err := r.fs.Stat(path.Join(r.dir, r.desc.File("Scylla.db"))); err == nil {
+		s.allowForScylla(st)
+	}
 	if st.Rows != s.rows {
 		return fail("the number of rows", st.Rows, s.rows)
 	}
@@ -118,4 +122,12 @@ func (s *seen) compare(r *Reader) error {
 		return fail("the range of TTLs", [2]int32{st.MinTTL, st.MaxTTL}, [2]int32{s.minTTL, s.maxTTL})
 	}
 	return nil
+}
+
+// allowForScylla leaves only those differences from ScyllaDB's statistics that could change the result of a read or a compaction.
+// The counts and TTLs serve only for estimates, and a range of times may be wider than the data.
+func (s *seen) allowForScylla(st *Stats) {
+	s.rows, s.columns, s.ttls = st.Rows, st.Columns, false
+	s.minTimestamp, s.maxTimestamp = min(s.minTimestamp, st.MinTimestamp), max(s.maxTimestamp, st.MaxTimestamp)
+	s.minLocal, s.maxLocal = min(s.minLocal, st.MinLocal), max(s.maxLocal, st.MaxLocal)
 }

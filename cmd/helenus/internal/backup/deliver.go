@@ -92,7 +92,7 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 		err = d.download(ctx)
 	}
 	if err == nil {
-		d.reader, err = d.source.open(d.fs, d.files(), d.table)
+		d.reader, err = d.source.open(d.fs, d.files(), cmp.Or(d.source.original, d.table))
 	}
 	if err != nil {
 		return err
@@ -147,11 +147,12 @@ func (d *delivery) sendPart(ctx context.Context, to receiver) error {
 	first, _ := d.reader.First()
 	last, _ := d.reader.Last()
 	// A table with dropped columns is always rewritten, because the table in the target cluster may not know which columns were dropped.
-	dropped := len(d.table.Dropped)+len(d.table.Readded) > 0
+	// So is a copy under another name, because the files name the original's types and indexes.
+	rewrite := len(d.table.Dropped)+len(d.table.Readded) > 0 || d.source.original != nil
 	switch {
 	case !to.share.overlap(first, last):
 		return nil
-	case !dropped && to.share.contain(first, last) && d.owned.contain(first, last):
+	case !rewrite && to.share.contain(first, last) && d.owned.contain(first, last):
 		return d.send(ctx, to, d.files(), d.reader.Descriptor())
 	}
 	dir, desc := path.Join(d.dir, "part"), sstable.Descriptor{Version: d.reader.Needs().Version(sstable.NB), ID: d.number, Format: "big"}
@@ -177,7 +178,7 @@ func (d *delivery) sendPart(ctx context.Context, to receiver) error {
 
 // cut writes to w those partitions of the SSTable that lie in the given token ranges. Tombstones and expiry times are kept.
 func (d *delivery) cut(ctx context.Context, w *sstable.Writer, share spans) error {
-	projection, err := d.reader.Project(d.table)
+	projection, err := d.reader.Project(cmp.Or(d.source.original, d.table))
 	for i := 0; i < len(share) && err == nil; i++ {
 		r := sstable.All()
 		if t := share[i].start; t != nil {

@@ -89,6 +89,8 @@ type SSTable struct {
 	// dir is set for an SSTable that is in a local folder instead of a store. For such an SSTable, Sizes has only one entry, the total
 	// size.
 	dir string
+	// original is the table that the SSTable was written for, if it is restored under another name. TableID is then the id of the copy.
+	original *schema.Table
 }
 
 // open opens the SSTable's files in a folder.
@@ -101,7 +103,11 @@ func (s *SSTable) open(fsys vfs.FS, dir string, t *schema.Table) (*sstable.Reade
 }
 
 func (s *SSTable) folder() string {
-	return path.Join(sstablesFolder, s.Keyspace, fmt.Sprintf("%s-%x", s.Table, s.TableID[:]), s.Host.String(), s.Name+"-"+s.Fingerprint)
+	id := s.TableID
+	if s.original != nil {
+		id = s.original.ID
+	}
+	return path.Join(sstablesFolder, s.Keyspace, fmt.Sprintf("%s-%x", s.Table, id[:]), s.Host.String(), s.Name+"-"+s.Fingerprint)
 }
 
 func (s *SSTable) file(component string) string { return s.Name + "-" + component }

@@ -158,3 +158,26 @@ func TestCopyOnePartition(t *testing.T) {
 	u.run("COPY k.t FROM 'in.csv' WITH DELIMITER = ';'; COPY k.t TO STDOUT WITH DELIMITER = ';'", exitFailed,
 		"Failed to import 1 rows: InvalidRequest", "(line 4 of in.csv)", "1;1;[1, 1]\r\n1;2;[9, 9]\r\n1;4;[1, 1]\r\n")
 }
+
+// TestShellNamesOtherCommands checks each hint where it helps, and where it would mislead.
+func TestShellNamesOtherCommands(t *testing.T) {
+	u := newUser(t)
+	u.run(keyspace+"CREATE TABLE k.t (k int PRIMARY KEY, v text, at time)", 0)
+	u.write("in.csv", `1,a\\b`)
+	u.write("time.csv", "1,0930")
+	u.run("COPY k.t (k, v) FROM 'in.csv'", 0, "a backslash in line 1")
+	u.run("COPY k.t (k, at) FROM 'time.csv'", exitFailed, "HH:MM:SS")
+	u.run("COPY k.t TO 'x.csv.gz'", 0, "use helenus unload")
+	u.run("ALTER TABLE k.t WITH read_repair_chance = 0.1", exitFailed, "helenus schema convert")
+	quiet := u.run(`COPY k.t (k, v) FROM 'in.csv' WITH ESCAPE = '\'; COPY k.t TO 'x.csv'; ALTER TABLE k.t WITH remark = ''`, exitFailed)
+	if strings.Contains(quiet, "helenus ") || !strings.Contains(quiet, "Unknown property") {
+		t.Error(quiet)
+	}
+}
+
+// TestCopyOfStaticList checks that the rows of a partition do not each add to its static list.
+func TestCopyOfStaticList(t *testing.T) {
+	u := newUser(t)
+	u.write("in.csv", "1,1,[7]\n1,2,[7]\n")
+	u.run(keyspace+"CREATE TABLE k.t (k int, c int, s list<int> STATIC, PRIMARY KEY (k, c)); COPY k.t FROM 'in.csv'; SELECT s FROM k.t", 0, "[7]")
+}

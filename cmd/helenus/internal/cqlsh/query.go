@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/client/display"
 	"github.com/helenusdb/helenus/cql/client/remote"
 	"github.com/helenusdb/helenus/cql/client/script"
+	"github.com/helenusdb/helenus/cql/portable"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -36,7 +38,7 @@ func (sh *shell) query(ctx context.Context, st script.Statement) error {
 			continue
 		}
 		if err != nil {
-			return sh.session.Explain(err)
+			return sh.explain(st, err)
 		}
 		if res.TraceID != nil && (res.Metadata == nil || res.Metadata.Keyspace != "system_traces") {
 			traces = append(traces, res.TraceID)
@@ -60,6 +62,15 @@ func (sh *shell) query(ctx context.Context, st script.Statement) error {
 			}
 		}
 	}
+}
+
+// explain words the error of a statement. If the statement was written for another server, it adds how to convert the statement.
+func (sh *shell) explain(st script.Statement, err error) error {
+	defines := strings.EqualFold(st.First, "CREATE") || strings.EqualFold(st.First, "ALTER")
+	if defines && (remote.Refused(err, cql.CodeSyntax) || remote.Refused(err, cql.CodeConfig)) && portable.IsForeign(st.Text) {
+		return fmt.Errorf("%w\nThis statement was written for another server or an older Cassandra. helenus schema convert translates it.", sh.session.Explain(err))
+	}
+	return sh.session.Explain(err)
 }
 
 // pages prints the pages of one result. The column widths are computed separately for each page.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/helenusdb/helenus/cql/client/display"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/csvtext"
 	"github.com/helenusdb/helenus/cql/client/script"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -21,38 +21,20 @@ func FuzzRecord(f *testing.F) {
 			return
 		}
 		want := []string{"first", a, b}
-		for _, d := range []dialect{newDialect(",", `"`, `\`), newDialect("§", `"`, `"`)} {
-			read := func(text string) (record, error) {
-				r := recordReader{dialect: d, next: script.NewLines(strings.NewReader(text)).Next, limit: 1 << 30}
-				return r.read()
+		for _, d := range []csvtext.Dialect{csvtext.NewDialect(",", `"`, `\`), csvtext.NewDialect("§", `"`, `"`)} {
+			read := func(text string) (csvtext.Record, error) {
+				r := csvtext.Reader{Dialect: d, Next: script.NewLines(strings.NewReader(text)).Next, Limit: 1 << 30}
+				return r.Read()
 			}
 			read(a + b)
-			text := d.appendRow(nil, 3, func(dst []byte, i int) []byte { return append(dst, want[i]...) })
+			text := d.AppendRow(nil, 3, func(dst []byte, i int) []byte { return append(dst, want[i]...) })
 			var pieces strings.Builder
 			large := &largeRow{columns: slices.Repeat([]wire.ColumnSpec{{Type: types.TText}}, 3), values: [][]byte{[]byte(want[0]), []byte(a), []byte(b)}}
-			if err := (&options{dialect: d}).writeLarge(&pieces, large); err != nil || pieces.String() != string(text) {
+			if err := (&options{Dialect: d}).writeLarge(&pieces, large); err != nil || pieces.String() != string(text) {
 				t.Errorf("%q is written in pieces as %q: %v", text, &pieces, err)
 			}
-			if rec, err := read(string(text)); err != nil || rec.problem != nil || !slices.Equal(rec.fields, want) {
-				t.Errorf("%q is read as %q: %v, %v", text, rec.fields, rec.problem, err)
-			}
-		}
-	})
-}
-
-// FuzzConvert checks that a value is refused, or else valid.
-func FuzzConvert(f *testing.F) {
-	f.Add("{'a': [(1, 2024-01-01)], b: []}")
-	f.Add("0x")
-	f.Add("}")
-	format := display.Default()
-	nested, _ := types.Parse("map<text, frozen<list<tuple<int, date>>>>", nil)
-	f.Fuzz(func(t *testing.T, s string) {
-		for _, of := range []*types.Type{
-			nested, types.VectorOf(types.TFloat, 2), types.TBlob, types.TDate, types.TTime, types.TTimestamp, types.TTimeuuid, types.TDuration, types.TDecimal, types.TInet,
-		} {
-			if v, err := (converter{Format: &format}).append([]byte{}, of, s); err == nil && utf8.ValidString(s) && (len(v) == 0 && of != types.TBlob || of.Validate(v) != nil) {
-				t.Errorf("%q as %s is %x", s, of, v)
+			if rec, err := read(string(text)); err != nil || rec.Problem != nil || !slices.Equal(rec.Fields, want) {
+				t.Errorf("%q is read as %q: %v, %v", text, rec.Fields, rec.Problem, err)
 			}
 		}
 	})

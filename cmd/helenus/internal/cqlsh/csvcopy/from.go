@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/csvtext"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/throttle"
 )
@@ -28,7 +30,7 @@ const (
 // chunk is a group of rows that one connection writes together.
 type chunk struct {
 	source  *source
-	records []record
+	records []csvtext.Record
 	// memory estimates the bytes that writing the chunk takes.
 	memory int
 	// timestamp is the first row's timestamp. Each further row gets a higher one, so that the later of two rows with one key wins.
@@ -79,8 +81,8 @@ func (j *Job) From(ctx context.Context) error {
 	l.share = p.Memory / (count + 1)
 	for range count {
 		writers.Go(func() {
-			w := &writer{plan: p, statement: st}
-			defer w.close()
+			w := &writer{plan: p, statement: st, out: tableio.Writer{Link: p.link(p.writeWait), BatchRows: p.batchSize}}
+			defer w.out.Close()
 			for c := range l.todo {
 				if w.write(ctx, c); c.memory > 2*l.share {
 					w.dropBuffers()
@@ -145,7 +147,7 @@ func (l *load) readChunk(s *source) (*chunk, error) {
 	if l.rate > 0 {
 		most = min(most, l.rate/10+1)
 	}
-	c := &chunk{source: s, records: make([]record, 0, min(most, l.share/rowOverhead))}
+	c := &chunk{source: s, records: make([]csvtext.Record, 0, min(most, l.share/rowOverhead))}
 	for size := 0; len(c.records) < most && size < chunkBytes && c.memory < l.share; {
 		if l.read == l.maxRows {
 			return c, errEnough
@@ -155,8 +157,8 @@ func (l *load) readChunk(s *source) (*chunk, error) {
 			return c, err
 		}
 		if l.read++; l.read > l.skipRows {
-			c.records, size = append(c.records, rec), size+len(rec.raw)
-			c.memory += textCopies*len(rec.raw) + rowOverhead + fieldOverhead*len(rec.fields)
+			c.records, size = append(c.records, rec), size+len(rec.Raw)
+			c.memory += textCopies*len(rec.Raw) + rowOverhead + fieldOverhead*len(rec.Fields)
 		}
 	}
 	return c, nil

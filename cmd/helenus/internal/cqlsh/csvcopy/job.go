@@ -7,13 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client/remote"
-	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -64,6 +65,7 @@ func (j *Job) plan(ctx context.Context, direction string) (p *plan, err error) {
 	if p.schema, err = j.Session.Columns(ctx, j.Keyspace, j.Table); err != nil {
 		return nil, err
 	}
+	j.warnOfName(direction)
 	unknown, err := p.options.read(j)
 	if err != nil {
 		return nil, err
@@ -96,14 +98,21 @@ func (p *plan) announce(columns []string) {
 }
 
 func (p *plan) quotedTable() string {
-	return quoted([]string{p.Keyspace}) + "." + quoted([]string{p.Table})
+	return tableio.Quoted(p.Keyspace) + "." + tableio.Quoted(p.Table)
 }
 
-func quoted(names []string) string {
-	return strings.Join(sliceutil.Map(names, cql.QuoteIdent), ", ")
+// link returns a connection to the shell's node that waits the given time for each answer.
+func (p *plan) link(timeout time.Duration) tableio.Link {
+	target := p.Session.Target
+	target.RequestTimeout = timeout
+	return tableio.Link{Targets: []remote.Target{target}, Level: p.Level, Attempts: p.attempts}
 }
 
-// backOff waits after a failed attempt. Attempts are numbered from 1. It returns false if ctx ends first.
-func backOff(ctx context.Context, attempt int) bool {
-	return backoff.Sleep(ctx, 100*time.Millisecond<<min(attempt, 7)) == nil
+// warnOfName points to the other commands if the name of the file promises something else than plain CSV.
+func (j *Job) warnOfName(direction string) {
+	others := []string{".parquet", ".json", ".jsonl", ".ndjson", ".gz", ".zst"}
+	if ending := strings.ToLower(filepath.Ext(j.File)); slices.Contains(others, ending) {
+		verb := map[string]string{"TO": "unload", "FROM": "load"}[direction]
+		fmt.Fprintf(j.Stderr, "Warning: COPY knows only plain CSV, whatever the file's name. For %s files, use helenus %s.\n", ending, verb)
+	}
 }

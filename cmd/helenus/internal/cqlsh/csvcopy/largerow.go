@@ -2,7 +2,6 @@ package csvcopy
 
 import (
 	"bufio"
-	"bytes"
 	"encoding/hex"
 	"io"
 	"strings"
@@ -26,41 +25,24 @@ func (r *largeRow) release() {
 	}
 }
 
-// writeLarge writes the text that dialect.appendRow would make of the row.
+// writeLarge writes the text that Dialect.AppendRow would make of the row.
 func (o *options) writeLarge(to io.Writer, r *largeRow) error {
 	w := bufio.NewWriterSize(to, 64<<10) // keeps the first error
-	plainHex := !strings.ContainsAny(o.delimiter+o.quote+o.escape, "x0123456789abcdef")
+	plainHex := !strings.ContainsAny(o.Delimiter+o.Quote+o.Escape, "x0123456789abcdef")
 	for i, v := range r.values {
 		if i > 0 {
-			w.WriteString(o.delimiter)
+			w.WriteString(o.Delimiter)
 		}
 		switch t := r.columns[i].Type; {
 		case v != nil && t.Kind == types.Blob && plainHex:
 			w.WriteString("0x")
 			hex.NewEncoder(w).Write(v)
 		case v != nil && t.IsString() && t.Validate(v) == nil:
-			o.writeProtected(w, v)
+			o.WriteProtected(w, v)
 		default:
-			o.writeProtected(w, o.format.Append(nil, t, v))
+			o.WriteProtected(w, o.format.Append(nil, t, v))
 		}
 	}
 	w.WriteString("\r\n")
 	return w.Flush()
-}
-
-// writeProtected escapes and quotes a field as dialect.protect does, but without a copy.
-func (d *dialect) writeProtected(w *bufio.Writer, field []byte) {
-	if bytes.ContainsAny(field, d.delimiter+"\r\n") || d.escape == d.quote && bytes.Contains(field, []byte(d.quote)) {
-		w.WriteString(d.quote)
-		defer w.WriteString(d.quote)
-	}
-	from := 0
-	for i, c := range field {
-		if d.special[c] && (bytes.HasPrefix(field[i:], []byte(d.quote)) || bytes.HasPrefix(field[i:], []byte(d.escape))) {
-			w.Write(field[from:i])
-			w.WriteString(d.escape)
-			from = i
-		}
-	}
-	w.Write(field[from:])
 }

@@ -15,9 +15,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/csvtext"
 	"github.com/helenusdb/helenus/cql/client/display"
 )
 
@@ -38,7 +37,7 @@ const maxChunk = 1 << 15
 
 // options holds the options of both COPY TO and COPY FROM, as in cqlsh. A negative limit means no limit.
 type options struct {
-	dialect
+	csvtext.Dialect
 	format                  display.Format
 	header                  bool
 	encoding                encoding.Encoding // nil for UTF-8
@@ -103,46 +102,17 @@ func (g *given) token(name string) *big.Int {
 	return n
 }
 
-// latinParts maps the number in an encoding name such as latin9 to the number of the matching part of ISO 8859.
-var latinParts = map[string]string{"1": "1", "2": "2", "3": "3", "4": "4", "5": "9", "6": "10", "7": "13", "8": "14", "9": "15", "10": "16"}
-
 func (g *given) encoding() encoding.Encoding {
 	text := g.text("encoding", "utf8")
-	squeeze := strings.NewReplacer("-", "", "_", "", " ", "")
-	name := squeeze.Replace(strings.ToLower(text))
-	switch name {
-	case "utf8", "u8", "utf", "cp65001", "ascii", "usascii":
-		return nil
-	case "utf8sig":
-		return unicode.UTF8BOM
-	case "utf16":
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
-	case "utf16le":
-		return unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	case "utf16be":
-		return unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	case "latin", "8859", "cp819":
-		return charmap.ISO8859_1
-	case "macroman":
-		return charmap.Macintosh
-	}
-	if part, ok := latinParts[strings.TrimPrefix(strings.TrimPrefix(name, "l"), "atin")]; ok && name[0] == 'l' {
-		name = "iso8859" + part
-	}
-	for _, e := range charmap.All {
-		known := squeeze.Replace(strings.ToLower(fmt.Sprint(e)))
-		if page, ok := strings.CutPrefix(name, "cp"); known == name || ok && known == "windows"+page || known == "ibmcodepage"+strings.TrimPrefix(page, "ibm") {
-			return e
-		}
-	}
-	g.check(false, "encoding", text, "utf8, utf16 or the name of a code page, such as cp1252")
-	return nil
+	e, ok := csvtext.Encoding(text)
+	g.check(ok, "encoding", text, "utf8, utf16 or the name of a code page, such as cp1252")
+	return e
 }
 
 // read sets the options from j.Options, and returns the names in j.Options that it does not know.
 func (o *options) read(j *Job) (unknown []string, err error) {
 	g := &given{values: maps.Clone(j.Options)}
-	o.dialect = newDialect(g.char("delimiter", ","), g.char("quote", `"`), g.char("escape", `\`))
+	o.Dialect = csvtext.NewDialect(g.char("delimiter", ","), g.char("quote", `"`), g.char("escape", `\`))
 	header := strings.ToLower(g.text("header", "false"))
 	g.check(header == "true" || header == "false", "header", header, "true or false")
 	o.header, o.encoding = header == "true", g.encoding()
@@ -180,7 +150,7 @@ func (o *options) read(j *Job) (unknown []string, err error) {
 	}
 	switch {
 	case g.err != nil:
-	case o.delimiter == o.quote || o.delimiter == o.escape:
+	case o.Delimiter == o.Quote || o.Delimiter == o.Escape:
 		g.err = errors.New("DELIMITER must differ from QUOTE and ESCAPE")
 	case f.DecimalSep == f.ThousandsSep:
 		g.err = errors.New("DECIMALSEP must differ from THOUSANDSSEP")

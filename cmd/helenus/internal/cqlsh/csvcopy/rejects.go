@@ -10,12 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/csvtext"
 	"github.com/helenusdb/helenus/cql/client/remote"
 )
 
 // badRow is a row that was not written. It records how many times the row was sent, which is 0 if the row could not be parsed.
 type badRow struct {
-	*record
+	*csvtext.Record
 	err      error
 	attempts int
 }
@@ -40,17 +41,17 @@ type rejects struct {
 
 // add reports and saves the bad rows of a chunk. It returns an error if the job has had too many bad rows.
 func (r *rejects) add(c *chunk) error {
-	slices.SortFunc(c.bad, func(a, b badRow) int { return a.line - b.line })
+	slices.SortFunc(c.bad, func(a, b badRow) int { return a.Line - b.Line })
 	for from, to := 0, 0; from < len(c.bad); from = to {
 		first := c.bad[from]
-		message, lines := first.message(), fmt.Sprint("line ", first.line)
-		for to++; to < len(c.bad) && c.bad[to].line == c.bad[to-1].line+1 && c.bad[to].message() == message; to++ {
-			lines = fmt.Sprintf("lines %d to %d", first.line, c.bad[to].line)
+		message, lines := first.message(), fmt.Sprint("line ", first.Line)
+		for to++; to < len(c.bad) && c.bad[to].Line == c.bad[to-1].Line+1 && c.bad[to].message() == message; to++ {
+			lines = fmt.Sprintf("lines %d to %d", first.Line, c.bad[to].Line)
 		}
-		if first.swallowed > 0 {
-			lines = fmt.Sprintf("lines %d to %d", first.line, first.line+first.swallowed)
+		if first.Swallowed > 0 {
+			lines = fmt.Sprintf("lines %d to %d", first.Line, first.Line+first.Swallowed)
 		}
-		r.Report(fmt.Errorf("Failed to import %d rows: %s (%s of %s)", to-from+first.swallowed, message, lines, c.source.name))
+		r.Report(fmt.Errorf("Failed to import %d rows: %s (%s of %s)", to-from+first.Swallowed, message, lines, c.source.name))
 	}
 	for _, b := range c.bad {
 		if err := r.keep(b); err != nil {
@@ -68,7 +69,7 @@ func (r *rejects) add(c *chunk) error {
 
 func (r *rejects) keep(b badRow) (err error) {
 	if b.attempts == 0 {
-		r.unread += 1 + b.swallowed
+		r.unread += 1 + b.Swallowed
 	} else {
 		r.unsent++
 	}
@@ -85,7 +86,7 @@ func (r *rejects) keep(b badRow) (err error) {
 		r.out = bufio.NewWriter(r.file)
 		r.encoder = r.encode(r.out)
 	}
-	raw := b.raw
+	raw := b.Raw
 	if !strings.HasSuffix(raw, "\n") && !strings.HasSuffix(raw, "\r") {
 		raw += "\n"
 	}

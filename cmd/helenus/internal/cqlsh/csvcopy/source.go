@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/csvtext"
 	"github.com/helenusdb/helenus/cql/client/display"
 	"github.com/helenusdb/helenus/cql/client/script"
 )
@@ -39,16 +40,19 @@ func (p *plan) files() (paths []string, err error) {
 type source struct {
 	*plan
 	name    string
-	records recordReader
+	records csvtext.Reader
 	rows    int // read so far, without the empty ones
 	// order[i] is the column of field i, or "" if that field must be empty. It does not change after the header has been read.
 	order []string
 	// headerAdvice is added to the error for a row with the wrong number of fields. It is empty unless the header suggests the cause.
 	headerAdvice string
+	// warned says that the user knows that backslashes are dropped.
+	warned bool
 }
 
 func (p *plan) newSource(name string, next func() (string, error)) *source {
-	return &source{plan: p, name: name, order: p.columns, records: recordReader{dialect: p.dialect, next: next, limit: p.FieldLimit}}
+	records := csvtext.Reader{Dialect: p.Dialect, Next: next, Limit: p.FieldLimit, LimitName: "field_size_limit in [csv] of cqlshrc"}
+	return &source{plan: p, name: name, order: p.columns, records: records}
 }
 
 func (p *plan) fileSource(f *os.File) *source {
@@ -63,15 +67,15 @@ func (p *plan) fileSource(f *os.File) *source {
 const topRows = 10
 
 // next returns the next row of data, or io.EOF.
-func (s *source) next() (record, error) {
+func (s *source) next() (csvtext.Record, error) {
 	for {
-		rec, err := s.records.read()
+		rec, err := s.records.Read()
 		if err != nil {
 			return rec, err
 		}
 		// A first line such as "sep=;" is Excel's way to name the delimiter.
-		if delimiter, ok := strings.CutPrefix(strings.TrimRight(rec.raw, "\r\n"), "sep="); ok && rec.line == 1 && len(delimiter) == 1 {
-			s.records.dialect = newDialect(delimiter, s.quote, s.escape)
+		if delimiter, ok := strings.CutPrefix(strings.TrimRight(rec.Raw, "\r\n"), "sep="); ok && rec.Line == 1 && len(delimiter) == 1 {
+			s.records.Dialect = csvtext.NewDialect(delimiter, s.Quote, s.Escape)
 			continue
 		}
 		if s.isEmpty(rec) {
@@ -83,34 +87,45 @@ func (s *source) next() (record, error) {
 			}
 			continue
 		}
-		if rec.problem == nil {
-			rec.problem = s.check(rec)
+		if rec.Problem == nil {
+			rec.Problem = s.check(rec)
+		}
+		if rec.Unescaped && rec.Problem == nil && !s.warned {
+			s.warnOfEscape(rec.Line)
 		}
 		return rec, nil
 	}
 }
 
-// isEmpty reports whether a row is blank. Spreadsheets leave such rows between and below the data.
-func (s *source) isEmpty(rec record) bool {
-	if len(s.order) == 1 {
-		return strings.TrimRight(rec.raw, "\r\n") == ""
+// warnOfEscape says that a backslash was dropped, unless the user has chosen the escape character. Only cqlsh writes such files.
+func (s *source) warnOfEscape(line int) {
+	if s.warned = true; s.Options["escape"] == "" {
+		fmt.Fprintf(s.Stderr, "Warning: a backslash in line %d of %s is dropped as an escape character. If COPY TO has not written the rows, "+
+			"add ESCAPE = '%s' or use helenus load.\n", line, s.name, s.Quote)
 	}
-	return rec.problem == nil && !slices.ContainsFunc(rec.fields, func(f string) bool { return strings.TrimSpace(f) != "" })
+}
+
+// isEmpty reports whether a row is blank. Spreadsheets leave such rows between and below the data.
+func (s *source) isEmpty(rec csvtext.Record) bool {
+	if len(s.order) == 1 {
+		return strings.TrimRight(rec.Raw, "\r\n") == ""
+	}
+	return rec.Problem == nil && !slices.ContainsFunc(rec.Fields, func(f string) bool { return strings.TrimSpace(f) != "" })
 }
 
 // check returns what is wrong with the shape of a row, with the likely cause.
-func (s *source) check(rec record) error {
-	if !utf8.ValidString(rec.raw) {
+func (s *source) check(rec csvtext.Record) error {
+	if !utf8.ValidString(rec.Raw) {
 		return errors.New("The row is not UTF-8. Name the file's encoding, as in ENCODING = 'cp1252'")
 	}
-	if len(rec.fields) != len(s.order) || strings.Join(rec.fields[len(s.columns):], "") != "" {
-		advice := cmp.Or(s.headerAdvice, s.escapeAdvice(rec.raw))
-		for _, other := range usualDelimiters {
-			if other != s.records.delimiter && len(s.order) > 1 && strings.Count(rec.raw, other) == len(s.order)-1 {
+	if len(rec.Fields) != len(s.order) || strings.Join(rec.Fields[len(s.columns):], "") != "" {
+		advice := cmp.Or(s.headerAdvice, s.EscapeAdvice(rec.Raw))
+		for _, other := range csvtext.UsualDelimiters {
+			if other != s.records.Delimiter && len(s.order) > 1 && strings.Count(rec.Raw, other) == len(s.order)-1 {
 				advice = ". Is DELIMITER = " + display.Quote(other) + " missing?"
 			}
 		}
-		return fmt.Errorf("Invalid row length %d should be %d%s", len(rec.fields), len(s.columns), advice)
+		return fmt.Errorf("Invalid row length %d should be %d%s", len(rec.Fields), len(s.columns), advice)
 	}
 	if s.rows <= topRows && len(s.columns) > 1 && s.namesColumns(rec) {
 		return errors.New("The row names the columns. HEADER = true skips a first row, and SKIPROWS more")

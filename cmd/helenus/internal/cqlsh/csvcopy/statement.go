@@ -5,19 +5,17 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
 	"github.com/helenusdb/helenus/cql/client/remote"
 )
 
 // statement is the prepared statement with which COPY FROM writes one row.
 type statement struct {
-	text string
+	tableio.Statement
 	// The field "listed" names the columns in the order of the COPY job.
 	listed []string
 	// The field "markers" holds the same columns as "listed", but in the order of the statement's bind markers. The key columns come last.
 	markers []remote.Column
-	// The flag "counts" is true if the statement increments counters. The flag "appends" is true if the statement sets a list that is not
-	// frozen.
-	counts, appends bool
 }
 
 func (p *plan) newStatement() (*statement, error) {
@@ -26,8 +24,8 @@ func (p *plan) newStatement() (*statement, error) {
 	for _, name := range st.listed {
 		if c := p.column(name); !c.IsKey() {
 			st.markers, names = append(st.markers, c), append(names, name)
-			st.counts, st.appends = st.counts || c.Type == "counter", st.appends || strings.HasPrefix(c.Type, "list<")
-			additions = append(additions, fmt.Sprintf("%s = %[1]s + ?", quoted([]string{name})))
+			st.Sets(c)
+			additions = append(additions, fmt.Sprintf("%s = %[1]s + ?", tableio.Quoted(name)))
 		}
 	}
 	for _, c := range p.schema {
@@ -35,16 +33,16 @@ func (p *plan) newStatement() (*statement, error) {
 			return nil, fmt.Errorf("Primary key column '%s' missing or skipped", c.Name)
 		} else if c.IsKey() {
 			st.markers, names = append(st.markers, c), append(names, c.Name)
-			conditions = append(conditions, quoted([]string{c.Name})+" = ?")
+			conditions = append(conditions, tableio.Quoted(c.Name)+" = ?")
 		}
 	}
 	using := ""
 	if p.ttl >= 0 {
 		using = fmt.Sprint(" USING TTL ", p.ttl)
 	}
-	st.text = fmt.Sprintf("INSERT INTO %s (%s) VALUES (?%s)%s", p.quotedTable(), quoted(names), strings.Repeat(", ?", len(names)-1), using)
-	if st.counts {
-		st.text = fmt.Sprintf("UPDATE %s%s SET %s WHERE %s", p.quotedTable(), using, strings.Join(additions, ", "), strings.Join(conditions, " AND "))
+	st.Text = fmt.Sprintf("INSERT INTO %s (%s) VALUES (?%s)%s", p.quotedTable(), tableio.Quoted(names...), strings.Repeat(", ?", len(names)-1), using)
+	if st.Counts {
+		st.Text = fmt.Sprintf("UPDATE %s%s SET %s WHERE %s", p.quotedTable(), using, strings.Join(additions, ", "), strings.Join(conditions, " AND "))
 	}
 	return st, nil
 }

@@ -1,4 +1,6 @@
-package csvcopy
+// Package valuetext converts between CQL values and their spellings in files. A Parser reads the fields of cqlsh's COPY. A Converter builds
+// on it for helenus load, whose formats all yield a Datum. AppendField and AppendJSON print values without loss.
+package valuetext
 
 import (
 	"encoding/hex"
@@ -14,17 +16,27 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// converter parses CSV fields into CQL values. It accepts the text that COPY TO prints with the same display.Format, and returns an error
+// Parser parses CSV fields into CQL values. It accepts the text that COPY TO prints with the same display.Format, and returns an error
 // for ambiguous text.
-type converter struct {
+type Parser struct {
 	*display.Format
 	// inCompound says that the value is an element of a collection, vector, tuple or UDT. A point is then always accepted as the decimal
 	// separator, because a comma may separate elements.
 	inCompound bool
+	// flags says that errors name the flags of helenus load, and not the options of COPY.
+	flags bool
 }
 
-// append appends the encoding of the value that s spells.
-func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err error) {
+// errorf returns an error that names options. The format has the names of COPY.
+func (c Parser) errorf(format string, args ...any) error {
+	if c.flags {
+		format = strings.NewReplacer("DECIMALSEP", "--decimal-separator", "THOUSANDSSEP", "--thousands-separator", "DATETIMEFORMAT", "--time-format").Replace(format)
+	}
+	return fmt.Errorf(format, args...)
+}
+
+// Append appends the encoding of the value that s spells.
+func (c Parser) Append(dst []byte, t *types.Type, s string) (_ []byte, err error) {
 	if t.Kind == types.Text {
 		return append(dst, s...), nil
 	}
@@ -87,7 +99,8 @@ func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err er
 		}
 		if found := looseTime().FindStringSubmatch(s); found != nil {
 			s = fmt.Sprintf("%02s:%02s:%02s.%s", found[1], found[2], found[3], (found[4] + "000000000")[:9])
-		} else if strings.Contains(s, ":") {
+		} else if strings.Contains(s, ":") || c.flags || len(s) <= len("HHMMSS") && strings.Trim(s, "0") != "" {
+			// COPY takes a long number for nanoseconds, but 0930 more likely means half past nine.
 			return nil, errors.New("a time is written as HH:MM:SS, with up to nine digits after a point")
 		}
 	}
@@ -116,7 +129,7 @@ func appendUUID(dst []byte, t *types.Type, s string) ([]byte, error) {
 	return out, t.Validate(out[len(dst):])
 }
 
-func (c converter) boolean(dst []byte, s string) ([]byte, error) {
+func (c Parser) boolean(dst []byte, s string) ([]byte, error) {
 	for i, word := range [...]string{c.True, c.False, "true", "false"} {
 		if strings.EqualFold(s, word) {
 			return types.AppendBool(dst, i%2 == 0), nil

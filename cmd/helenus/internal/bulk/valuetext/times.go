@@ -1,4 +1,4 @@
-package csvcopy
+package valuetext
 
 import (
 	"cmp"
@@ -111,7 +111,7 @@ func (f *timeFormat) parse(s string) (t time.Time, matches bool, err error) {
 }
 
 // timestamp parses s in the format of the option DATETIMEFORMAT, or else as a CQL timestamp. It returns Unix milliseconds.
-func (c converter) timestamp(s string) (int64, error) {
+func (c Parser) timestamp(s string) (int64, error) {
 	if c.TimeFormat != display.DefaultTimeFormat {
 		if t, matches, err := timeFormatOf(c.TimeFormat).parse(s); matches {
 			return t.UnixMilli(), err
@@ -128,7 +128,7 @@ func (c converter) timestamp(s string) (int64, error) {
 		}
 	}
 	if err != nil || strings.EqualFold(s, "now") {
-		return 0, fmt.Errorf("it is no time in the format %s, in ISO 8601 or in milliseconds; DATETIMEFORMAT sets the format", c.TimeFormat)
+		return 0, c.errorf("it is no time in the format %s, in ISO 8601 or in milliseconds; DATETIMEFORMAT sets the format", c.TimeFormat)
 	}
 	if day, ok := paddedDate(s); ok && day[8:] > "28" || ok && (day[5:7] > "12" || day[5:7] == "00" || day[8:] == "00") {
 		if _, err := time.Parse(time.DateOnly, day); err != nil {

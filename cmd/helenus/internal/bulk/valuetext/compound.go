@@ -1,4 +1,4 @@
-package csvcopy
+package valuetext
 
 import (
 	"errors"
@@ -10,7 +10,7 @@ import (
 )
 
 // compound parses a collection, vector, tuple or UDT. As in cqlsh, any kind of brackets is accepted, and texts need no quotes.
-func (c converter) compound(t *types.Type, s string) (v []byte, err error) {
+func (c Parser) compound(t *types.Type, s string) (v []byte, err error) {
 	if len(s) < 2 || !slices.Contains([]string{"{}", "[]", "()"}, s[:1]+s[len(s)-1:]) {
 		return nil, errors.New("Invalid composite string, it should start and end with matching parentheses")
 	}
@@ -34,7 +34,7 @@ func (c converter) compound(t *types.Type, s string) (v []byte, err error) {
 
 // items parses the text between the brackets of a compound value. If inNumbers is true, a comma between two digits is part of a number and
 // not a separator.
-func (c converter) items(t *types.Type, body string, inNumbers bool) (v []byte, err error) {
+func (c Parser) items(t *types.Type, body string, inNumbers bool) (v []byte, err error) {
 	items, err := c.split(body, ",", inNumbers)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (c converter) items(t *types.Type, body string, inNumbers bool) (v []byte, 
 	return t.Normalize(v)
 }
 
-func (c converter) collection(t *types.Type, items []string) ([]byte, error) {
+func (c Parser) collection(t *types.Type, items []string) ([]byte, error) {
 	v := types.AppendCount(nil, len(items))
 	for _, item := range items {
 		texts := []string{item}
@@ -82,7 +82,7 @@ func (c converter) collection(t *types.Type, items []string) ([]byte, error) {
 	return v, nil
 }
 
-func (c converter) fields(t *types.Type, items []string) (v []byte, err error) {
+func (c Parser) fields(t *types.Type, items []string) (v []byte, err error) {
 	if len(items) > len(t.Elems) {
 		return nil, fmt.Errorf("it has %d fields, and the type %d", len(items), len(t.Elems))
 	}
@@ -117,19 +117,19 @@ func (c converter) fields(t *types.Type, items []string) (v []byte, err error) {
 	return v, nil
 }
 
-func (c converter) element(t *types.Type, s string) ([]byte, error) {
+func (c Parser) element(t *types.Type, s string) ([]byte, error) {
 	if len(s) >= 2 && s[0] == '\'' && s[len(s)-1] == '\'' {
 		s = strings.ReplaceAll(s[1:len(s)-1], "''", "'")
 	} else if strings.HasPrefix(s, `"`) {
 		return nil, errors.New("the elements are in double quotes, as in JSON; CQL has single ones")
 	}
 	c.inCompound = true
-	return c.append([]byte{}, t, s)
+	return c.Append([]byte{}, t, s)
 }
 
 // This method splits a text of the form "key: value". It looks for ": " first, and only then for ":". A time of day also contains colons,
 // but has no space after them.
-func (c converter) pair(s string) (key, value string, err error) {
+func (c Parser) pair(s string) (key, value string, err error) {
 	for _, separator := range []string{": ", ":"} {
 		if parts, err := c.split(s, separator, false); err == nil && len(parts) == 2 {
 			return parts[0], parts[1], nil
@@ -139,7 +139,7 @@ func (c converter) pair(s string) (key, value string, err error) {
 }
 
 // split cuts s at the separators outside of quotes and brackets, and trims the parts.
-func (c converter) split(s, separator string, inNumbers bool) (parts []string, err error) {
+func (c Parser) split(s, separator string, inNumbers bool) (parts []string, err error) {
 	if strings.TrimSpace(s) == "" {
 		return nil, nil
 	}

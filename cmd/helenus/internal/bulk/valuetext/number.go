@@ -1,4 +1,4 @@
-package csvcopy
+package valuetext
 
 import (
 	"encoding/binary"
@@ -14,7 +14,7 @@ import (
 )
 
 // number parses s as a number of type t, and appends its encoding. It accepts the same spellings as Python.
-func (c converter) number(dst []byte, t *types.Type, s string) (_ []byte, err error) {
+func (c Parser) number(dst []byte, t *types.Type, s string) (_ []byte, err error) {
 	for i := range len(s) {
 		if s[i] == '_' || s[i] > unicode.MaxASCII {
 			s = asciiDigits(s)
@@ -38,6 +38,8 @@ func (c converter) number(dst []byte, t *types.Type, s string) (_ []byte, err er
 	case types.Float: // rounded to 64 bits and then to 32 bits, as in cqlsh
 		if x, err = parseFloat(s); math.IsInf(float64(float32(x)), 0) && !math.IsInf(x, 0) {
 			err = strconv.ErrRange
+		} else if c.flags && err == nil && !math.IsNaN(x) { // rounding twice can miss the nearest float
+			x, err = strconv.ParseFloat(s, 32)
 		}
 		dst = binary.BigEndian.AppendUint32(dst, math.Float32bits(float32(x)))
 	case types.Double:
@@ -52,7 +54,7 @@ func (c converter) number(dst []byte, t *types.Type, s string) (_ []byte, err er
 	case err == nil && s != "":
 		return dst, nil
 	case strings.Contains(s, ",") || t.IsInteger() && strings.Contains(s, "."):
-		return nil, fmt.Errorf("it is not of type %s; DECIMALSEP and THOUSANDSSEP set the separators", t)
+		return nil, c.errorf("it is not of type %s; DECIMALSEP and THOUSANDSSEP set the separators", t)
 	}
 	return nil, fmt.Errorf("it is not of type %s", t)
 }
@@ -99,16 +101,16 @@ var pointedThousands = sync.OnceValue(func() *regexp.Regexp {
 })
 
 // plainNumber removes the thousands separators from s, and replaces the decimal separator with a point.
-func (c converter) plainNumber(s string) (string, error) {
+func (c Parser) plainNumber(s string) (string, error) {
 	whole, fraction, found := strings.Cut(s, c.DecimalSep)
 	if c.ThousandsSep != "" {
 		if last := strings.LastIndex(whole, c.ThousandsSep); last >= 0 && len(whole)-last-len(c.ThousandsSep) != 3 {
-			return "", fmt.Errorf("THOUSANDSSEP '%s' is not followed by three digits", c.ThousandsSep)
+			return "", c.errorf("THOUSANDSSEP '%s' is not followed by three digits", c.ThousandsSep)
 		}
 		whole = strings.ReplaceAll(whole, c.ThousandsSep, "")
 	}
 	if strings.Contains(whole, ".") && (found || !c.inCompound && pointedThousands().MatchString(s)) {
-		return "", fmt.Errorf("it has a point, but DECIMALSEP is '%s'", c.DecimalSep)
+		return "", c.errorf("it has a point, but DECIMALSEP is '%s'", c.DecimalSep)
 	}
 	if found {
 		return whole + "." + fraction, nil

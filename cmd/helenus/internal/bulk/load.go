@@ -1,0 +1,232 @@
+package bulk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/throttle"
+)
+
+// Load writes the rows of files into a table.
+type Load struct {
+	Server
+	TableName
+	// Paths lists files and folders. "-" stands for Stdin.
+	Paths []string
+	Stdin io.Reader
+	Read  rowfile.ReadOptions
+	Style valuetext.Style
+	// DeleteNulls makes a null in a file delete the stored value.
+	DeleteNulls bool
+	// Key, unless "", is the primary key with which the table is created if it is missing.
+	Key string
+	// Rejects is the file for the rejected rows, or "" for one in the working directory. The progress is kept in the same folder.
+	Rejects string
+	// MaxRejects is the number of rejected rows beyond which the load stops. A negative number means no limit.
+	MaxRejects int64
+	// Restart ignores the progress of an interrupted run.
+	Restart bool
+}
+
+const (
+	chunkRows = 1000
+	batchRows = 20
+	// recordCopies is the memory of a row on its way to the server, as a multiple of its record's size.
+	recordCopies = 4
+)
+
+// chunk is a series of rows from one file, which one job writes.
+type chunk struct {
+	from    *openInput
+	records []rowfile.Record
+	memory  int64
+	// timestamp is the first row's timestamp. Each further row gets a higher one, so that the later of two rows with one key wins.
+	timestamp int64
+	// after is the place behind the last row, and position is the number of bytes in all files up to there.
+	after    place
+	position int64
+	// written is closed when each row is stored or has a Problem. It stays open if the job fails.
+	written chan struct{}
+}
+
+// loading is a running Load. One goroutine reads chunks, the jobs write them, and one more goroutine settles them in their order.
+type loading struct {
+	*Load
+	table           *table
+	inputs          []input
+	ledger          *ledger
+	todo, unsettled chan *chunk
+	memory          *semaphore.Weighted
+	limit           *throttle.Limiter
+	clock           remote.Clock
+	// first is the first input if it is open already, or else nil.
+	first *openInput
+}
+
+// Run loads the rows. After an error, an equal Load continues, unless it reads a pipe.
+func (l *Load) Run(ctx context.Context) (Counts, error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	jobs, running := errgroup.WithContext(ctx)
+	r := &loading{Load: l, todo: make(chan *chunk), unsettled: make(chan *chunk, 4*l.Jobs), memory: semaphore.NewWeighted(int64(l.Memory))}
+	defer func() {
+		if r.first != nil {
+			r.first.close()
+		}
+	}()
+	if err := r.plan(running); err != nil {
+		return Counts{}, err
+	}
+	r.limit = throttle.Average(int64(l.Rate), time.Now())
+	start := r.ledger.state.Place
+	for i := range l.Jobs {
+		jobs.Go(func() error { return r.newJob(i).run(running, r.todo) })
+	}
+	jobs.Go(func() error { return r.settle(running) })
+	unread := r.readAll(running, start)
+	close(r.todo)
+	close(r.unsettled)
+	err := cmp.Or(jobs.Wait(), unread)
+	if err != nil {
+		err = cmp.Or(context.Cause(ctx), err)
+	}
+	// Wait until the clock has passed the timestamps that were used, so that the next write of any client wins.
+	_ = backoff.Sleep(ctx, r.clock.Ahead())
+	return r.ledger.close(err)
+}
+
+func (r *loading) plan(ctx context.Context) (err error) {
+	if r.inputs, err = r.findInputs(); err != nil {
+		return err
+	}
+	session, err := r.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	id, err := r.id(ctx, session)
+	switch {
+	case err != nil:
+	case session.Target.Client.Version < cql.V4:
+		err = errors.New("the server lacks version 4 of the protocol, which a load needs")
+	case id == nil && r.Key == "":
+		err = fmt.Errorf("there is no table %v: --create makes one from the file", r.TableName)
+	case id == nil:
+		id, err = r.create(ctx, session)
+	case r.Key != "":
+		r.printf("Table %v exists, and keeps its definition", r.TableName)
+	}
+	if err == nil {
+		r.table, err = r.readTable(ctx, session)
+	}
+	if err != nil {
+		return err
+	}
+	job := fingerprint(r.Targets[0].Address(), id, r.inputs, r.Read, r.Style, r.DeleteNulls, r.Rejects)
+	r.ledger, err = openLedger(r.Load, job, !slices.ContainsFunc(r.inputs, func(in input) bool { return in.isPipe }))
+	return err
+}
+
+// readAll passes on the rows of all files from the given place on.
+func (r *loading) readAll(ctx context.Context, at place) (err error) {
+	before := sliceutil.Sum(r.inputs[:at.File], func(in input) int64 { return in.Size })
+	for ; at.File < len(r.inputs); at = (place{File: at.File + 1}) {
+		in := r.first
+		if r.first = nil; in == nil {
+			if in, err = r.openInput(ctx, r.inputs[at.File]); err != nil {
+				return err
+			}
+		}
+		err = r.readFile(ctx, in, at, before)
+		if in.close(); !errors.Is(err, io.EOF) {
+			return fmt.Errorf("%s: %w", in.Path, err)
+		}
+		for _, doubt := range in.Doubts {
+			r.printf("Warning: %s: %s", in.Path, doubt)
+		}
+		before += in.Size
+	}
+	return nil
+}
+
+// readFile passes on the rows of one file, and returns io.EOF at its end. The earlier files have the size "before".
+func (r *loading) readFile(ctx context.Context, in *openInput, at place, before int64) (err error) {
+	if in.Names != nil {
+		if _, err := r.table.match(in.Names, in.names); err != nil {
+			return err
+		}
+	}
+	for i := int64(0); i < at.Rows && err == nil; i++ {
+		_, err = in.next()
+		err = cmp.Or(ctx.Err(), err)
+	}
+	rows, share := chunkRows, int64(r.Memory/(r.Jobs+1))
+	if r.Rate > 0 {
+		rows = min(rows, r.Rate/10+1)
+	}
+	for err == nil {
+		c := &chunk{from: in, records: make([]rowfile.Record, 0, rows), written: make(chan struct{})}
+		for err == nil && len(c.records) < rows && c.memory < share {
+			var rec rowfile.Record
+			if rec, err = in.next(); err == nil {
+				c.records, c.memory = append(c.records, rec), c.memory+recordCopies*int64(max(rec.Size, 8*len(r.table.columns)))
+			}
+		}
+		at.Rows += int64(len(c.records))
+		c.after, c.position, c.memory = at, before+in.Position, min(c.memory, int64(r.Memory))
+		err = cmp.Or(r.send(ctx, c), err)
+	}
+	if at.Rows == 0 {
+		in.Doubts = append(in.Doubts, "it has no rows")
+	}
+	return err
+}
+
+// send waits until the rate, the memory and a job allow a chunk.
+func (r *loading) send(ctx context.Context, c *chunk) error {
+	if err := cmp.Or(r.limit.Wait(ctx, int64(len(c.records))), r.memory.Acquire(ctx, c.memory)); err != nil {
+		return err
+	}
+	c.timestamp = r.clock.Reserve(len(c.records))
+	for _, queue := range []chan *chunk{r.unsettled, r.todo} {
+		select {
+		case queue <- c:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// settle enters the chunks into the ledger in the order of the files. So all rows before the recorded place are stored or rejected.
+func (r *loading) settle(ctx context.Context) error {
+	total := sliceutil.Sum(r.inputs, func(in input) int64 { return in.Size })
+	for c := range r.unsettled {
+		select {
+		case <-c.written:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if err := r.ledger.add(c); err != nil {
+			return err
+		}
+		c.records = nil
+		r.memory.Release(c.memory)
+		r.Bar.Set(c.position, total)
+	}
+	return nil
+}

@@ -1,0 +1,156 @@
+package bulk
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/internal/harness"
+)
+
+func TestFilesAsPeopleSaveThem(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (order_id int PRIMARY KEY, v text)")
+		const want = `{"order_id": 1, "v": "C:\\é"}`
+		for content, says := range map[string]string{
+			"order_id,v\n1,C:\\é":                             "",
+			"\ufeffV;Order ID\r\n\r\n\"C:\\é\";1.0\r\n;\r\n":  "",
+			"sep=|\rorder_id|v\r1|C:\\é\r":                    "",
+			",order_id,v\n0,1,old\n1,1,C:\\é\n":               "",
+			"order_id, v\n1, C:\\é\n":                         "",
+			want + "\r\n\n":                                   "",
+			"[\n {\n  \"order_id\": 1\n },\n " + want + "\n]": "",
+			"Orders\norder_id,v\n1,a\n":                       "--skip-lines",
+			"order_id,v,w\n1,a,b\n":                           "--skip-columns",
+			"order_id,v,V\n1,a,b\n":                           "twice",
+			"v\na\n":                                          "lacks the column order_id",
+			"order_id,v\n1,\xe9\n":                            "--encoding",
+			"order_id,v\nNA,a\n":                              "--null",
+			"order_id,v\n1,a\\\"b\n":                          "COPY FROM",
+			"order_id,v\n1\n":                                 `"line":2,"reason":"the row has 1 fields`,
+			"order_id,v\n1,\"a\n2,b\n":                        "cut off",
+			"order_id,v\n1," + strings.Repeat("a", 2<<20):     "--max-row-size",
+			`{"v": "` + strings.Repeat("a", 2<<20):            "--max-row-size",
+			`{"v": [` + strings.Repeat("1,", 1<<16) + "1]}":   "--max-row-size",
+			`{"order_id": 1, "v": "\ud83d"}`:                  "surrogate",
+			"{\"order_id\": 2\n" + want:                       `"line":1,"reason":"the JSON ends too early"`,
+			"[" + want:                                        "cut off",
+			want[:20]:                                         "cut off",
+			"":                                                "empty",
+		} {
+			b.run("TRUNCATE k.t")
+			b.write("in", content)
+			if got, rows := b.outcome(b.load("t", "in")), b.json("SELECT JSON * FROM k.t"); !strings.Contains(got, says) || says == "" && got+rows != want {
+				t.Errorf("%.60q gives %s: %.300s", content, rows, got)
+			}
+		}
+	})
+}
+
+func TestCutFilesAreRefused(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (k int PRIMARY KEY, v text)", "INSERT INTO k.t (k, v) VALUES (1, 'a whole value')")
+		for _, file := range []string{"a.parquet", "a.csv.gz", "a.jsonl.zst"} {
+			u := b.unload("t", file)
+			_, err := u.Run(harness.Context(t))
+			b.must(err)
+			whole := b.read(file)
+			head, _ := rowfile.Layout{Format: u.Format, Columns: b.run("SELECT * FROM k.t").Metadata.Columns}.Head()
+			for size := 1; size < len(whole); size += 1 + size/200*16 {
+				if size == len(head) && u.Format.Compression != "" { // that is a whole file of gzip or zstd
+					continue
+				}
+				b.write(file, whole[:size])
+				if got := b.outcome(b.load("t", file)); got == "" || b.json("SELECT JSON v FROM k.t") != `{"v": "a whole value"}` {
+					t.Errorf("%s with %d of %d bytes: %s", file, size, len(whole), got)
+				}
+			}
+		}
+	})
+}
+
+func TestNullsDeleteOnlyOnRequest(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (k int PRIMARY KEY, a int, b int)", "INSERT INTO k.t (k, a, b) VALUES (1, 2, 3)")
+		b.write("a.csv", "k,a\n1,\n")
+		for i, want := range []string{`{"a": 2, "b": 3}`, `{"a": null, "b": 3}`} {
+			l := b.load("t", "a.csv")
+			l.DeleteNulls = i == 1
+			if got := b.outcome(l) + b.json("SELECT JSON a, b FROM k.t"); got != want {
+				t.Error(got)
+			}
+		}
+	})
+}
+
+func TestRejectsAreListedOnce(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (k text PRIMARY KEY, v int)")
+		b.write("a.csv", "k,v\n"+strings.Repeat("a,1\nb,x\n\"\",1\n", 20)) // only the server refuses an empty key
+		l := b.load("t", "a.csv")
+		if l.Rejects = l.Paths[0]; !strings.Contains(b.outcome(l), "something else") {
+			t.Fatal("the input is taken for the rejected rows")
+		}
+		l.Rate, l.Rejects = 10, b.path("rejects")
+		b.kill("*.progress", func(ctx context.Context) error { _, err := l.Run(ctx); return err })
+		if l.MaxRejects = 30; !strings.Contains(b.outcome(l), "--max-rejects") {
+			t.Error("the load does not stop")
+		}
+		l.MaxRejects = 40
+		if counts, err := l.Run(harness.Context(t)); err != nil || counts != (Counts{20, 40}) || strings.Count(b.read("rejects"), "\n") != 40 {
+			t.Error(counts, err, b.read("rejects"))
+		}
+	})
+}
+
+func TestCreate(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.write("in/year=2024/a.csv", "Order ID,zip,price,at,tags,ok\n1,01234,1,2024-01-31 10:00:00,\"[\"\"a\"\"]\",true\n2,5,2.5,,,\n")
+		b.run("CREATE TYPE k.u (a int)", "CREATE TABLE k.t (k tinyint PRIMARY KEY, l list<frozen<u>>, v vector<float, 2>)", "INSERT INTO k.t (k, l) VALUES (1, [{a: 2}])")
+		_, err := b.unload("t", "a.parquet").Run(harness.Context(t))
+		b.must(err)
+		for _, c := range [][4]string{
+			{"a", "in", "(year), Order ID", "order_id bigint, zip text, price double, at timestamp, tags list<text>, ok boolean, year bigint, PRIMARY KEY ((year), order_id)"},
+			{"b", "a.parquet", "k", "k.b_l_1 (a int); CREATE TABLE k.b ( k tinyint, l list<frozen<b_l_1>>, v vector<float, 2>,"},
+		} {
+			l := b.load(c[0], c[1])
+			l.Key = c[2]
+			if got := b.outcome(l); got != "" || !strings.Contains(strings.Join(strings.Fields(b.said.String()), " "), c[3]) {
+				t.Error(got, b.said.String())
+			}
+		}
+		if got := b.json("SELECT JSON zip FROM k.a WHERE year = 2024") + b.json("SELECT JSON l FROM k.b"); got != "{\"zip\": \"01234\"}\n"+`{"zip": "5"}{"l": [{"a": 2}]}` {
+			t.Error(got)
+		}
+	})
+}
+
+func TestDoubtsAreNamed(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (k int PRIMARY KEY, v text, at timestamp)")
+		for _, c := range []struct{ content, null, warning, stored string }{
+			{"k,v\n1,\"\"\n", "", "", `{"v": ""}`},
+			{"\"k\",\"v\"\n\"1\",\"\"\n", "", "may mean null", `{"v": ""}`},
+			{"\"k\",\"v\"\n\"1\",\"\"\n", `""`, "", `{"v": null}`},
+			{"k,v\n1,a", "", "no line end", `{"v": "a"}`},
+			{"k,at\n1,2024-01-31 10:00:00.1234\n", "", "milliseconds", `{"v": null}`},
+			{"k,v\n", "", "no rows", ""},
+		} {
+			b.run("TRUNCATE k.t")
+			b.write("a.csv", c.content)
+			l, before := b.load("t", "a.csv"), b.said.String()
+			l.Read.Null = c.null
+			got := b.outcome(l) + b.json("SELECT JSON v FROM k.t")
+			if said := b.said.String()[len(before):]; got != c.stored || !strings.Contains(said, c.warning) || c.warning == "" && said != "" {
+				t.Errorf("%q gives %s: %s", c.content, got, said)
+			}
+		}
+	})
+}

@@ -1,0 +1,286 @@
+package bulk
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/parquetfile"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Destination says where an unload writes.
+type Destination struct {
+	// Stream, unless nil, is used in place of Path.
+	Stream io.Writer
+	Path   string
+	// FileSize is 0 if Path is a file. Otherwise Path is a folder, and FileSize is the number of bytes after which its next file begins.
+	FileSize int64
+	// Overwrite replaces the files of an earlier run, whether that was finished or not.
+	Overwrite bool
+}
+
+const (
+	// partialSuffix ends the name of each file until the whole unload is complete.
+	partialSuffix = ".partial"
+	// folderProgress is the name of the file with the progress in a folder. Other tools skip names that begin with an underscore.
+	folderProgress = "_unload.progress"
+)
+
+// position says how far a query has been read. State is the paging state of its next page.
+type position struct {
+	State []byte `json:"state,omitempty"`
+	Done  bool   `json:"done,omitempty"`
+}
+
+// segment is a part of a file with whole pages of rows.
+type segment struct {
+	content []byte
+	rows    int64
+	// size is the size of the rows' values, in bytes.
+	size  int
+	began time.Time
+	// reached holds the positions after the segment, by the number of the query.
+	reached map[int]position
+}
+
+func newSegment() segment { return segment{began: time.Now(), reached: map[int]position{}} }
+
+// unloadState is the progress of an unload. The files before File, and the first Size bytes of that file, hold exactly the rows before
+// Positions.
+type unloadState struct {
+	Job       string     `json:"job"`
+	Positions []position `json:"positions"`
+	Rows      int64      `json:"rows"`
+	File      int        `json:"file"`
+	Size      int64      `json:"size"`
+	// Segments lists the sizes of the segments in the current Parquet file.
+	Segments []int64 `json:"segments,omitempty"`
+	// Complete says that the files only remain to be renamed.
+	Complete bool `json:"complete,omitempty"`
+}
+
+// output appends the segments of all jobs to the files.
+type output struct {
+	Destination
+	layout rowfile.Layout
+	lock   io.Closer // keeps a second unload away; nil for a stream
+
+	mu     sync.Mutex // guards the rest while the jobs run
+	state  unloadState
+	file   *os.File // nil for a stream
+	held   []byte   // what a stream has not got yet
+	joiner parquetfile.Joiner
+	saved  time.Time
+	// broken is the error of a failed write. The state may then be ahead of the file, and is not saved again.
+	broken error
+}
+
+func openOutput(d Destination, layout rowfile.Layout, job string, queries int) (_ *output, err error) {
+	o := &output{Destination: d, layout: layout, state: unloadState{Job: job, Positions: make([]position, queries)}}
+	if d.Stream == nil {
+		err = o.claim()
+	}
+	if err == nil && !o.state.Complete {
+		if err = o.beginFile(); err != nil && o.state.Rows > 0 {
+			err = fmt.Errorf("%w\n--overwrite begins anew", err)
+		}
+	}
+	if err != nil {
+		o.close()
+	}
+	return o, err
+}
+
+func (o *output) progressFile() string {
+	if o.FileSize > 0 {
+		return filepath.Join(o.Path, folderProgress)
+	}
+	return o.Path + ".progress"
+}
+
+func (o *output) fileName(number int) string {
+	if o.FileSize > 0 {
+		return filepath.Join(o.Path, fmt.Sprintf("part-%05d%s", number, o.layout.Extension()))
+	}
+	return o.Path
+}
+
+// claim locks the destination, and takes over the progress of an interrupted run.
+func (o *output) claim() (err error) {
+	if o.FileSize > 0 {
+		if err := os.MkdirAll(o.Path, 0o777); err != nil {
+			return err
+		}
+	}
+	if o.lock, err = (vfs.OS{}).Lock(vfs.Slashed(o.progressFile() + ".lock")); err != nil {
+		return fmt.Errorf("cannot write %s: %w", o.Path, err)
+	}
+	if !o.Overwrite {
+		job := o.state.Job
+		found, err := readProgress(o.progressFile(), &o.state)
+		if err != nil || o.state.Job != job {
+			return fmt.Errorf("%w\n--overwrite begins anew", cmp.Or(err, fmt.Errorf("%s has an unfinished unload of other rows or with other flags", o.Path)))
+		}
+		if found {
+			return nil
+		}
+		if _, err := os.Stat(o.Path); err == nil && o.FileSize == 0 || len(o.parts()) > 0 {
+			return fmt.Errorf("%s has data already: --overwrite replaces them", o.Path)
+		}
+	}
+	return o.save()
+}
+
+// parts lists the files in the folder that have the names which an unload gives.
+func (o *output) parts() (names []string) {
+	ours := regexp.MustCompile(`^part-\d{5,}\.(csv|jsonl|parquet)(\.gz|\.zst)?(\.partial)?$`)
+	entries, _ := os.ReadDir(o.Path) // a file has none
+	for _, e := range entries {
+		if ours.MatchString(e.Name()) {
+			names = append(names, filepath.Join(o.Path, e.Name()))
+		}
+	}
+	return names
+}
+
+// beginFile opens the current file at the recorded size.
+func (o *output) beginFile() (err error) {
+	if o.joiner = (parquetfile.Joiner{}); o.Stream == nil {
+		if o.file, err = continueFile(o.fileName(o.state.File)+partialSuffix, o.state.Size); err != nil {
+			return err
+		}
+	}
+	var offset int64
+	for _, size := range o.state.Segments {
+		if err := o.joiner.Add(io.NewSectionReader(o.file, offset, size), offset); err != nil {
+			return err
+		}
+		offset += size
+	}
+	head, err := o.layout.Head()
+	if err != nil || o.state.Size > 0 {
+		return err
+	}
+	return o.append(head)
+}
+
+// write appends bytes. A stream gets their last one only with the next call. Its reader then notices if the unload fails, although a
+// series of whole segments would be valid gzip or zstd.
+func (o *output) write(b []byte) (err error) {
+	if o.Stream == nil {
+		_, err = o.file.Write(b)
+		return err
+	}
+	last := max(len(b)-1, 0)
+	_, err = (&net.Buffers{o.held, b[:last]}).WriteTo(o.Stream)
+	o.held = bytes.Clone(b[last:])
+	return err
+}
+
+func (o *output) append(content []byte) error {
+	size := int64(len(content))
+	if o.layout.Name == rowfile.Parquet {
+		if err := o.joiner.Add(io.NewSectionReader(bytes.NewReader(content), 0, size), o.state.Size); err != nil {
+			return err
+		}
+		o.state.Segments = append(o.state.Segments, size)
+	}
+	o.state.Size += size
+	return o.write(content)
+}
+
+// add appends a segment, and from time to time saves the progress.
+func (o *output) add(s segment) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.broken == nil && s.rows > 0 && o.state.Rows > 0 && o.FileSize > 0 && o.state.Size >= o.FileSize {
+		if o.broken = o.endFile(); o.broken == nil {
+			o.state.File, o.state.Size, o.state.Segments = o.state.File+1, 0, nil
+			o.broken = o.beginFile()
+		}
+	}
+	if o.broken == nil && s.rows > 0 {
+		o.broken = o.append(s.content)
+	}
+	o.state.Rows += s.rows
+	for query, p := range s.reached {
+		o.state.Positions[query] = p
+	}
+	if o.Stream == nil && time.Since(o.saved) >= saveEvery {
+		return o.save()
+	}
+	return o.broken
+}
+
+// save records the progress, after the rows that it covers are on the disk.
+func (o *output) save() error {
+	if o.broken == nil && o.file != nil {
+		o.broken = o.file.Sync()
+	}
+	if o.saved = time.Now(); o.broken != nil {
+		return o.broken
+	}
+	return saveProgress(o.progressFile(), o.state)
+}
+
+func (o *output) endFile() (err error) {
+	if o.layout.Name == rowfile.Parquet {
+		var footer []byte
+		if footer, err = o.joiner.Footer(); err == nil {
+			err = o.write(footer)
+		}
+	}
+	if o.file != nil {
+		err, o.file = cmp.Or(err, o.file.Sync(), o.file.Close()), nil
+	} else if err == nil {
+		err = o.write(nil)
+	}
+	return err
+}
+
+// finish ends the last file, and gives all files their names. Only then are the files of an earlier run removed.
+func (o *output) finish() error {
+	if !o.state.Complete {
+		if err := o.endFile(); err != nil || o.Stream != nil {
+			return err
+		}
+	}
+	o.state.Complete = true
+	err, own := o.save(), map[string]bool{}
+	for i := 0; i <= o.state.File && err == nil; i++ {
+		name := o.fileName(i)
+		if own[name], err = true, os.Rename(name+partialSuffix, name); errors.Is(err, fs.ErrNotExist) {
+			_, err = os.Stat(name) // an interrupted run has renamed it
+		}
+	}
+	for _, name := range o.parts() {
+		if err == nil && !own[name] {
+			err = os.Remove(name)
+		}
+	}
+	if err = cmp.Or(err, vfs.OS{}.SyncDir(vfs.Slashed(filepath.Dir(o.progressFile())))); err != nil {
+		return err
+	}
+	return os.Remove(o.progressFile())
+}
+
+func (o *output) close() {
+	if o.file != nil {
+		o.file.Close()
+	}
+	if o.lock != nil {
+		o.lock.Close()
+		os.Remove(o.progressFile() + ".lock")
+	}
+}

@@ -1,0 +1,149 @@
+package bulk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+)
+
+// sampleRows is the number of rows from which the types of a text file are inferred.
+const sampleRows = 20_000
+
+// Propose returns the statements that create a table for the first file. It needs no server.
+func (l *Load) Propose(ctx context.Context) ([]string, error) {
+	inputs, err := l.findInputs()
+	if err != nil {
+		return nil, err
+	}
+	in, err := l.openInput(ctx, inputs[0])
+	if err != nil {
+		return nil, err
+	}
+	defer in.close()
+	return l.propose(in)
+}
+
+// create creates the proposed table, and returns its id.
+func (r *loading) create(ctx context.Context, session *remote.Session) (id []byte, err error) {
+	if r.first, err = r.openInput(ctx, r.inputs[0]); err != nil {
+		return nil, err
+	}
+	statements, err := r.propose(r.first)
+	for i := 0; i < len(statements) && err == nil; i++ {
+		r.printf("%s", statements[i])
+		_, err = session.Execute(ctx, statements[i], wire.QueryParams{Consistency: r.Level}, 0)
+		session.AwaitSchema(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r.id(ctx, session)
+}
+
+// sample returns the columns of a file, and a type for each.
+func (l *Load) sample(in *openInput) (names []string, of []*types.Type, err error) {
+	names = slices.Clone(in.Names)
+	samples := map[string][]valuetext.Datum{}
+	add := func(columns []string, values []valuetext.Datum) {
+		for i, d := range values {
+			if samples[columns[i]] == nil && !slices.Contains(in.Names, columns[i]) {
+				names = append(names, columns[i])
+			}
+			samples[columns[i]] = append(samples[columns[i]], d)
+		}
+	}
+	for size := 0; in.Types == nil && len(in.ahead) < sampleRows && size < l.Memory/recordCopies; {
+		rec, err := in.Next()
+		if in.ended = errors.Is(err, io.EOF); in.ended {
+			break
+		} else if err != nil {
+			return nil, nil, fmt.Errorf("%s: %w", in.Path, err)
+		}
+		in.ahead, size = append(in.ahead, rec), size+rec.Size
+		add(rec.Names, rec.Values)
+	}
+	add(in.names, in.values)
+	converter := valuetext.NewConverter(l.Style, l.Read.Limit)
+	return names, sliceutil.Append(slices.Clone(in.Types), names[len(in.Types):], func(name string) *types.Type { return converter.Infer(samples[name]) }), nil
+}
+
+func (l *Load) propose(in *openInput) ([]string, error) {
+	names, of, err := l.sample(in)
+	if err != nil {
+		return nil, err
+	}
+	key, keyColumns, err := primaryKey(l.Key, names)
+	p := &proposal{TableName: l.TableName}
+	var lines []string
+	for i, name := range names {
+		isTime := strings.HasSuffix(name, ")") && (strings.HasPrefix(name, "writetime(") || strings.HasPrefix(name, "ttl("))
+		if isTime || isUnnamed(name) || l.Read.Skips(name) {
+			continue
+		}
+		t := p.declare(of[i], l.Table+"_"+valuetext.Plain(name))
+		if slices.Contains(keyColumns, i) {
+			t = t.Freeze()
+		}
+		lines = append(lines, fmt.Sprintf("    %s %v,\n", columnName(names, i), t))
+	}
+	return append(p.statements, fmt.Sprintf("CREATE TABLE %v (\n%s    PRIMARY KEY (%s)\n);", l.TableName, strings.Join(lines, ""), key)), err
+}
+
+// columnName returns the name in CQL for names[i]. It prefers a form that needs no quotes.
+func columnName(names []string, i int) string {
+	if plain := valuetext.Plain(names[i]); valuetext.IndexOfName(names, plain) == i {
+		return tableio.Quoted(plain)
+	}
+	return tableio.Quoted(names[i])
+}
+
+// primaryKey translates a key such as "(a, b), c" into CQL. It also returns the positions of the key's columns among the names.
+func primaryKey(given string, names []string) (key string, columns []int, err error) {
+	if !regexp.MustCompile(`^\s*(\([^()]+\)\s*|[^(),]+)(,[^(),]+)*$`).MatchString(given) {
+		return "", nil, errors.New("--key takes columns as PRIMARY KEY does, such as 'id' or '(sensor, day), at'")
+	}
+	key = regexp.MustCompile(`[^(),\s][^(),]*`).ReplaceAllStringFunc(given, func(name string) string {
+		i := valuetext.IndexOfName(names, strings.TrimSpace(name))
+		if columns = append(columns, i); i < 0 {
+			err = fmt.Errorf("--key names %s, but the file has the columns %.500s", name, strings.Join(names, ", "))
+			return name
+		}
+		return columnName(names, i)
+	})
+	return key, columns, err
+}
+
+// proposal collects the user types that a proposed table needs.
+type proposal struct {
+	TableName
+	statements []string
+}
+
+// declare returns a copy of t in which each struct of Parquet is a user type, whose name begins with the given one.
+func (p *proposal) declare(t *types.Type, name string) *types.Type {
+	named := *t
+	named.Elems = slices.Clone(t.Elems)
+	for i, part := range t.Elems {
+		named.Elems[i] = p.declare(part, fmt.Sprint(name, "_", i+1))
+	}
+	if t.Kind == types.UDT {
+		fields := make([]string, len(t.Fields))
+		for i := range fields {
+			fields[i] = fmt.Sprint(columnName(t.Fields, i), " ", named.Elems[i])
+		}
+		named.Name = name
+		p.statements = append(p.statements, fmt.Sprintf("CREATE TYPE IF NOT EXISTS %v (%s);", TableName{p.Keyspace, name}, strings.Join(fields, ", ")))
+	}
+	return &named
+}

@@ -1,0 +1,84 @@
+package bulk
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/wire"
+)
+
+// A continued load writes some rows again. Two kinds of writes would then count twice: the increment of a counter, and a list with a
+// given write time, whose elements get new positions each time. So the load reads these values first, and writes only what is missing.
+
+// stored reads one column of the current row.
+func (j *loadJob) stored(ctx context.Context, of *column) ([]byte, error) {
+	if !slices.Contains([]cql.Consistency{cql.LocalQuorum, cql.Quorum, cql.EachQuorum, cql.All}, j.load.Level) {
+		return nil, fmt.Errorf("column %s is read before it is written, which needs at least --consistency LOCAL_QUORUM", of.Name)
+	}
+	res, err := j.out.Execute(ctx, fmt.Sprintf("SELECT %s FROM %v%s LIMIT 1", tableio.Quoted(of.Name), j.load.TableName, of.scope.where), j.withKey(of), true)
+	if len(res.Rows) == 0 {
+		return nil, err
+	}
+	return res.Rows[0][0], of.of.Validate(res.Rows[0][0])
+}
+
+// setCounters brings the counters of the current row to the values of the file.
+func (j *loadJob) setCounters(ctx context.Context) error {
+	unlock, err := j.partitions.Take(ctx, j.current.Partition)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	for i := j.row.keys; i < len(j.cells) && err == nil; i++ {
+		of, wanted := &j.columns[i], j.cells[i].value.Bytes
+		if wanted == nil {
+			continue
+		}
+		var old []byte
+		if old, err = j.stored(ctx, of); err != nil || bytes.Equal(old, wanted) {
+			continue
+		}
+		if len(old) > 0 {
+			wanted = types.AppendInt64(nil, types.Int64(wanted)-types.Int64(old))
+		}
+		text := fmt.Sprintf("UPDATE %v SET %s = %[2]s + ?%s", j.load.TableName, tableio.Quoted(of.Name), of.scope.where)
+		_, err = j.out.Execute(ctx, text, j.withKey(of, wire.Value{Bytes: wanted}), false)
+	}
+	return err
+}
+
+// completeList runs the write "clearing", and then appends those elements that the stored list lacks, in their order.
+func (j *loadJob) completeList(ctx context.Context, of *column, clearing tableio.Write, wanted []element) error {
+	unlock, err := j.partitions.Take(ctx, j.current.Partition)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if _, err := j.out.Execute(ctx, clearing.Text, clearing.Values, true); err != nil {
+		return err
+	}
+	old, err := j.stored(ctx, of)
+	present := map[string]int{}
+	for _, v := range valuetext.Parts(of.of, old) {
+		present[string(v)]++
+	}
+	var run [][]byte // missing elements with the same stamp
+	for i := 0; i < len(wanted) && err == nil; i++ {
+		e := wanted[i]
+		if present[string(e.parts[0])]--; present[string(e.parts[0])] < 0 {
+			run = append(run, e.parts[0])
+		}
+		if len(run) > 0 && (i+1 == len(wanted) || wanted[i+1].stamp != e.stamp) {
+			w := j.addition(of, e.stamp, run)
+			_, err = j.out.Execute(ctx, w.Text, w.Values, false)
+			run = nil
+		}
+	}
+	return err
+}

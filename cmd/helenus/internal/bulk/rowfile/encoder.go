@@ -1,0 +1,127 @@
+package rowfile
+
+import (
+	"bytes"
+	"cmp"
+	"io"
+	"slices"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/csvtext"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/parquetfile"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+)
+
+// Encoder turns rows into segments. A file is a head, any series of segments, and for Parquet a footer. Each segment is compressed by
+// itself, so segments can be made in parallel, and a file can be continued after any of them.
+type Encoder interface {
+	// Add adds rows of valid values to the segment.
+	Add(rows [][][]byte) error
+	// Take returns the segment, which is valid until the next call of a method, and begins another.
+	Take() ([]byte, error)
+}
+
+// Layout describes the files that are written.
+type Layout struct {
+	Format
+	Columns []wire.ColumnSpec
+	// Scale is as in parquetfile.Layout.
+	Scale int
+}
+
+// NewEncoder returns an encoder without rows.
+func (l Layout) NewEncoder() Encoder {
+	if l.Name == Parquet {
+		return parquetfile.NewEncoder(parquetfile.Layout{Columns: l.Columns, Compression: l.Compression, Scale: l.Scale})
+	}
+	e := &textEncoder{Layout: l, dialect: standardDialect(l.Delimiter)}
+	e.keys = sliceutil.Map(l.Columns, func(c wire.ColumnSpec) []byte { return append(types.AppendJSONString(nil, c.Name), ':') })
+	switch l.Compression {
+	case "gzip":
+		e.compressor = gzip.NewWriter(nil)
+	case "zstd":
+		e.compressor, _ = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20), zstd.WithZeroFrames(true)) // the options are valid
+	}
+	return e
+}
+
+// Head returns the segment with which each file begins. It has no rows.
+func (l Layout) Head() ([]byte, error) {
+	e := l.NewEncoder()
+	if t, ok := e.(*textEncoder); ok && l.Name == CSV {
+		header := t.dialect.AppendRow(nil, len(l.Columns), func(dst []byte, i int) []byte { return append(dst, l.Columns[i].Name...) })
+		t.text = append(bytes.TrimSuffix(header, []byte("\r\n")), '\n')
+	}
+	return e.Take()
+}
+
+// textEncoder is the Encoder of CSV and JSON lines.
+type textEncoder struct {
+	Layout
+	dialect csvtext.Dialect
+	keys    [][]byte // what precedes each value in JSON
+	text    []byte
+	packed  bytes.Buffer
+	// compressor is nil for a plain file.
+	compressor interface {
+		io.WriteCloser
+		Reset(io.Writer)
+	}
+}
+
+// Add implements Encoder.
+func (e *textEncoder) Add(rows [][][]byte) error {
+	appendRow := e.appendJSON
+	if e.Name == CSV {
+		appendRow = e.appendCSV
+	}
+	for _, values := range rows {
+		e.text = append(appendRow(e.text, values), '\n')
+	}
+	return nil
+}
+
+func (e *textEncoder) appendJSON(dst []byte, values [][]byte) []byte {
+	dst = append(dst, '{')
+	for i, v := range values {
+		dst = append(valuetext.AppendJSON(append(dst, e.keys[i]...), e.Columns[i].Type, v), ',')
+	}
+	return valuetext.CloseJSON(dst, '}')
+}
+
+// appendCSV appends a row. Quotes keep a value apart from null, from a blank line and from a repeated header.
+func (e *textEncoder) appendCSV(dst []byte, values [][]byte) []byte {
+	for i, v := range values {
+		if i > 0 {
+			dst = append(dst, e.dialect.Delimiter...)
+		}
+		c, from := &e.Columns[i], len(dst)
+		if valuetext.IsNull(c.Type, v) {
+			dst = append(dst, e.Null...)
+			continue
+		}
+		dst = e.dialect.Protect(valuetext.AppendField(dst, c.Type, v), from)
+		if field := dst[from:]; len(bytes.TrimSpace(field)) == 0 || string(field) == e.Null || string(field) == c.Name && field[0] != '"' {
+			dst = append(slices.Insert(dst, from, '"'), '"')
+		}
+	}
+	return dst
+}
+
+// Take implements Encoder.
+func (e *textEncoder) Take() ([]byte, error) {
+	text := e.text
+	if e.text = e.text[:0]; e.compressor == nil {
+		return text, nil
+	}
+	e.packed.Reset()
+	e.compressor.Reset(&e.packed)
+	_, err := e.compressor.Write(text)
+	err = cmp.Or(err, e.compressor.Close())
+	return e.packed.Bytes(), err
+}

@@ -1,0 +1,158 @@
+package tableio
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+)
+
+const (
+	// batchBytes keeps a batch of large rows far below Cassandra's batch_size_fail_threshold.
+	batchBytes = 4 << 10
+	// maxRequests is the number of stream ids of a connection.
+	maxRequests = 1 << 15
+)
+
+// Statement is a statement that writes to one row.
+type Statement struct {
+	Text string
+	// Counts says that the statement increments counters.
+	Counts bool
+	// setsList says that the statement sets a list that is not frozen, and setsStatic that it sets a static column.
+	setsList, setsStatic bool
+}
+
+// Sets tells the statement of a column that it writes.
+func (s *Statement) Sets(c remote.Column) {
+	s.Counts = s.Counts || c.Type == "counter"
+	s.setsList = s.setsList || strings.HasPrefix(c.Type, "list<")
+	s.setsStatic = s.setsStatic || c.Kind == remote.Static
+}
+
+// Write is a statement with its values.
+type Write struct {
+	*Statement
+	// Index is the position of the write's row among the rows that are sent together.
+	Index  int
+	Values []wire.Value
+	// Partition is a hash of the row's partition key, and Key is a hash of its whole primary key.
+	Partition, Key uint64
+}
+
+// Outcome is called with writes that have succeeded, or that were given up after a number of attempts.
+type Outcome func(writes []Write, err error, attempts int)
+
+// Writer sends many writes at once.
+type Writer struct {
+	Link
+	// BatchRows limits the writes in a batch.
+	BatchRows int
+
+	// These buffers are reused by each call of Send.
+	bodies   []byte
+	batch    wire.Batch
+	batches  [][]Write
+	requests []client.Request
+}
+
+// DropBuffers frees the buffers, which are as large as the largest row so far.
+func (w *Writer) DropBuffers() { *w = Writer{Link: w.Link, BatchRows: w.BatchRows} }
+
+// Send sends writes, and reports the outcome of each unless ctx ends. A write gets the given timestamp plus its Index, so that the later
+// of two rows with one key wins.
+func (w *Writer) Send(ctx context.Context, writes []Write, timestamp int64, done Outcome) {
+	for part := range slices.Chunk(writes, maxRequests) {
+		batches := w.group(part)
+		for attempt := 1; len(batches) > 0 && (attempt == 1 || backOff(ctx, attempt-1)); attempt++ {
+			var err error
+			for i := 0; i < len(batches) && err == nil; i++ {
+				err = w.prepareOnce(ctx, batches[i][0].Text)
+			}
+			if err == nil {
+				batches = w.send(batches, timestamp, attempt, done)
+			} else if w.Close(); attempt >= w.Attempts || !client.Transient(err) {
+				done(slices.Concat(batches...), err, attempt)
+				break
+			}
+		}
+	}
+}
+
+// send makes one attempt to write the batches, and returns the batches that should be retried.
+func (w *Writer) send(batches [][]Write, first int64, attempt int, done Outcome) (again [][]Write) {
+	w.bodies, w.requests = w.bodies[:0], w.requests[:0]
+	for _, rows := range batches {
+		timestamp := first + int64(rows[0].Index)
+		// If the statement sets a list, each retry gets a later timestamp. Otherwise the elements that an earlier attempt wrote would stay
+		// in the list.
+		if rows[0].setsList {
+			timestamp += int64(attempt - 1)
+		}
+		w.requests = append(w.requests, w.request(rows, timestamp))
+	}
+	results, answered := make([]error, len(batches)), make([]bool, len(batches))
+	lost := w.conn.SendAll(w.requests, func(i int, refusal error) { results[i], answered[i] = refusal, true })
+	var singles [][]Write
+	for i, rows := range batches {
+		err := results[i]
+		if !answered[i] {
+			err = lost
+		}
+		switch {
+		case err == nil:
+			done(rows, nil, attempt)
+		case attempt < w.Attempts && (client.NotApplied(err) || client.Transient(err) && !rows[0].Counts):
+			again = append(again, rows)
+		// A single row may have made the batch invalid, so the rows are sent again one by one.
+		case remote.Refused(err, cql.CodeInvalid) && len(rows) > 1 && lost == nil:
+			singles = slices.AppendSeq(singles, slices.Chunk(rows, 1))
+		default:
+			done(rows, err, attempt)
+		}
+	}
+	if len(singles) > 0 {
+		again = append(again, w.send(singles, first, attempt, done)...)
+	}
+	if lost != nil || len(again) > 0 { // a new connection prepares the statements again
+		w.Close()
+	}
+	return again
+}
+
+func (w *Writer) request(rows []Write, timestamp int64) client.Request {
+	b, from, prepared := &w.batch, len(w.bodies), w.prepared[rows[0].Text]
+	if len(rows) == 1 {
+		w.bodies = w.appendExecute(w.bodies, prepared, rows[0].Values, timestamp)
+		return client.Request{Op: wire.OpExecute, Body: w.bodies[from:]}
+	}
+	b.Type, b.Items, b.Consistency, b.Timestamp = wire.BatchUnlogged, b.Items[:0], w.Level, timestamp
+	if rows[0].Counts {
+		b.Type = wire.BatchCounter
+	}
+	b.Items = sliceutil.Append(b.Items, rows, func(r Write) wire.BatchItem { return wire.BatchItem{Prepared: true, ID: prepared.ID, Values: r.Values} })
+	w.bodies = b.Append(w.bodies, w.conn.Version())
+	return client.Request{Op: wire.OpBatch, Body: w.bodies[from:]}
+}
+
+// group splits rows into batches. Each batch stays within one partition, because a batch across partitions costs the server more than
+// single writes do. All rows of a batch share one timestamp, so a batch never writes the same row or a static column twice.
+func (w *Writer) group(rows []Write) [][]Write {
+	w.batches = w.batches[:0]
+	from, size := 0, 0
+	for i, r := range rows {
+		own := sliceutil.Sum(r.Values, func(v wire.Value) int { return len(v.Bytes) })
+		size += own
+		apart := i-from == w.BatchRows || size > batchBytes || r.setsStatic || r.Statement != rows[from].Statement || r.Partition != rows[from].Partition
+		if i > from && (apart || slices.ContainsFunc(rows[from:i], func(o Write) bool { return o.Key == r.Key })) {
+			w.batches, from, size = append(w.batches, rows[from:i]), i, own
+		}
+	}
+	w.batches = append(w.batches, rows[from:])
+	return w.batches
+}

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
+)
+
+func TestRestoreBesideTheOriginal(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	o, store := operate(t, t.TempDir()), t.TempDir()
+	restore := func(flags string) []string {
+		return append([]string{"restore", store, "--host", "127.0.0.1:" + o.port}, strings.Fields(flags)...)
+	}
+	for _, statement := range []string{
+		"CREATE TYPE ks.u (a int)", "CREATE TABLE ks.t (k int PRIMARY KEY, u frozen<u>, v int, w int, gone int)", "CREATE TABLE ks.other (k int PRIMARY KEY)",
+		"CREATE INDEX ON ks.t (v)", "CREATE INDEX by_w ON ks.t (w) USING 'sai'", "INSERT INTO ks.other (k) VALUES (1)",
+		"INSERT INTO ks.t (k, u, v, w, gone) VALUES (1, {a: 2}, 3, 4, 5)", "ALTER TABLE ks.t DROP gone",
+	} {
+		o.query(statement)
+	}
+	saved := o.rows("SELECT * FROM ks.t")
+	succeed(t, "backup", store, "--host", "127.0.0.1:"+o.port)
+	o.query("UPDATE ks.t SET v = 0 WHERE k = 1")
+	o.query("ALTER TYPE ks.u ADD b int")
+	spoiled := o.rows("SELECT * FROM ks.t")
+	succeed(t, restore("--keyspace ks --as whole")...)
+
+	others, _ := filepath.Glob(store + "/sstables/ks/other-*")
+	must(t, os.RemoveAll(others[0])) // a single table must not need these
+	succeed(t, restore("--table ks.t --as ks.monday")...)
+	succeed(t, restore("--table ks.t --as elsewhere.t")...)
+	for flags, says := range map[string]string{
+		"--table ks.t": "has data", "--table ks.t --as ks.monday": "has data", "--table ks.t --as ks.other": "has no column", "--table ks.x --as ks.y": "only other, t",
+		"--table ks.t --as system_auth.x": "system keyspace", "--table ks.t --as monday": "KEYSPACE.TABLE", "--as x": "one table or one keyspace",
+	} {
+		if code, _, errs := call(t, restore(flags)...); code == 0 || !strings.Contains(errs, says) {
+			t.Errorf("%s: exit code %d, %s", flags, code, errs)
+		}
+	}
+	if !slices.Equal(o.rows("SELECT * FROM ks.t"), spoiled) || len(o.rows("SELECT * FROM whole.other")) != 1 {
+		t.Error("the original has changed, or the keyspace lacks rows")
+	}
+	o.query("DROP TABLE ks.t")
+	succeed(t, restore("--table ks.t")...)
+	for _, table := range []string{"ks.t", "ks.monday", "elsewhere.t", "whole.t"} {
+		for _, where := range []string{" WHERE v = 3", " WHERE w = 4"} {
+			if got := o.rows("SELECT * FROM " + table + where); !slices.Equal(got, saved) {
+				t.Errorf("%s%s has %q", table, where, got)
+			}
+		}
+	}
+}
