@@ -130,6 +130,7 @@ func (s shell) transcript(address, text string) (string, error) {
 // masks hide the banner, ids, times, and what depends on the machine.
 var masks = [][2]string{
 	{`WARNING: cqlsh was built against .*\n`, ""},
+	{`Warning: a backslash in line .*\n`, ""}, // the real cqlsh drops it silently
 	{`Connected to .* at`, "Connected to CLUSTER at"},
 	{`Using \d+ child`, "Using N child"},
 	{`(Processed: \d+ rows; Rate: +\d+ rows/s; Avg. rate: +\d+ rows/s<CR><CR>)+`, "PROGRESS"},
