@@ -79,7 +79,7 @@ func (g *ledger) clearRejects() error {
 	info, err := os.Stat(g.rejectsFile)
 	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
 		g.state.RejectsSize = 0
-		return nil //nolint:nilerr // the file is created when a row is rejected
+		return nil // the file is created when a row is rejected
 	}
 	f, err := os.Open(g.rejectsFile)
 	if err != nil {

@@ -30,7 +30,7 @@ type Layout struct {
 type Encoder struct {
 	Layout
 	out    bytes.Buffer
-	writer *parquet.Writer
+	writer *parquet.GenericWriter[any]
 	leaves [][]parquet.Value
 }
 
@@ -55,7 +55,7 @@ func NewEncoder(l Layout) *Encoder {
 		}
 	}
 	e := &Encoder{Layout: l, leaves: make([][]parquet.Value, leavesOf(all))}
-	e.writer = parquet.NewWriter(&e.out, options...)
+	e.writer = parquet.NewGenericWriter[any](&e.out, options...)
 	return e
 }
 
