@@ -174,9 +174,10 @@ func FuzzChain(f *testing.F) {
 // TestAnalyzersAndFormats checks that only a new analyzer needs the new format. An earlier version stored any imported analyzer in format 5.
 func TestAnalyzersAndFormats(t *testing.T) {
 	for name, want := range map[string]byte{"STANDARD": 5, "english": chainFormat} {
-		key, body := &Column{ID: 1, Name: "k", Kind: PartitionKey, Type: types.TInt}, &Column{ID: 2, Name: "body", Kind: Regular, Type: types.TText}
+		key, body := &Column{ID: 1, Name: "k", Kind: PartitionKey, Type: types.TInt}, &Column{ID: 2, Name: "body", Kind: Regular, Position: -1, Type: types.TText}
 		x := &Index{Name: "x", Kind: "CUSTOM", Column: body, Options: map[string]string{"class_name": "sai", "target": "body", indexAnalyzer: name}}
 		table := &Table{Keyspace: "k", Name: "t", PartitionKey: []*Column{key}, Regular: []*Column{body}, Indexes: []*Index{x}, NextColumn: 3}
+		table.Options = DefaultOptions()
 		table.Finish()
 		b := AppendChange(nil, &PutTable{table})
 		if b[0] != want {
