@@ -49,7 +49,7 @@ var bugs = []bug{
 		"return b == promised || b.Time > promised.Time", "return true || b == promised", replica, "TestConditionalWrites"},
 	{"a ballot is used again", coordinator + "round.go", "Time: max(r.c.time.Timestamp(), r.seen.Load()+1), Node: r.c.author()", "Time: now.UnixMicro() / 50000 * 50000", replica, "TestConditionalWrites"},
 	{"a vote is answered before it is synced", "cluster/internal/replica/paxos.go", "!a.r.opts.SyncConditionalWrites ||", "a != nil ||", replica, "TestSyncedVotes"},
-	{"bound: a restart forgets it", replicaFolder + "bound.go", "b.events.BallotBoundAtStart()", "0", replica, "TestTickets"},
+	{"bound: a restart forgets it", replicaFolder + "bound.go", "b.events.ForgottenBallots()", "int64(0)", replica, "TestTickets"},
 	{"bound: a proposal carries no commit", coordinator + "votes.go", "|| !q.Carries ||", "|| q != nil ||", replica, "TestTickets"},
 	{"bound: a round reads before the last commit is synced", coordinator + "round.go", "r.carries && r.short &&", "r == nil &&", replica, "TestReadBetweenSteps"},
 	{"bound: a read overlooks the forgotten promises", replicaFolder + "look.go", "a.bound.forgotten()", "0", replica, "TestSyncsOfVotes"},

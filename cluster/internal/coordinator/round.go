@@ -233,7 +233,11 @@ func (r *round) prepared(s *votes) {
 		}
 	}
 	if open != nil && open.Accepted.Time > last.Committed.Time && len(open.Proposal) > 0 {
-		r.finish(open.Proposal)
+		// The open change supersedes the accepted copies of the last one. So the last commit goes ahead, unless the proposal carries it.
+		if r.carries || !r.synced {
+			behind = nil
+		}
+		r.repeatCommit(behind, replies, func() { r.finish(open.Proposal) })
 		return
 	}
 	if len(behind) == 0 {
@@ -246,8 +250,13 @@ func (r *round) prepared(s *votes) {
 	if r.carries && r.short && len(last.Update) > 0 {
 		behind = append(behind, r.informed...)
 	}
+	r.repeatCommit(behind, replies, r.read)
+}
+
+// repeatCommit sends the last commit to the voters in "behind", and calls "next" once a majority has it. "replies" are the promises.
+func (r *round) repeatCommit(behind []*ring.Node, replies []vote, next func()) {
 	if len(behind) == 0 {
-		r.read()
+		next()
 		return
 	}
 	// Any majority may hold the change, so the voters that have not promised are spares. A move needs two majorities, and has no spares.
@@ -257,12 +266,12 @@ func (r *round) prepared(s *votes) {
 			behind = append(behind, n)
 		}
 	}
-	r.commit(&paxos.Request{Ballot: last.Committed, Change: last.Update, Electorate: paxos.Repeated}, behind, need, need, func(met bool) {
+	r.commit(&paxos.Request{Ballot: r.last.Committed, Change: r.last.Update, Electorate: paxos.Repeated}, behind, need, need, func(met bool) {
 		if !met {
 			r.again()
 			return
 		}
-		r.read()
+		next()
 	})
 }
 

@@ -14,9 +14,7 @@ import (
 
 // These durations are in microseconds.
 const (
-	// boundLead is how far the bound runs ahead. A replica that restarts at once after a crash may not vote for this long, so it is well
-	// below the timeout of a conditional write.
-	boundLead = int64(400 * time.Millisecond / time.Microsecond)
+	boundLead = tableevents.BoundLead
 	// boundStep is the least amount by which the bound is raised, so that few votes have to store it.
 	boundStep = boundLead / 8
 )
@@ -42,11 +40,11 @@ type ballotBound struct {
 // covers reports whether a promise that is in the commit log already needs no sync.
 func (b *ballotBound) covers(ballot paxos.Ballot) bool { return ballot.Time <= b.synced.Load() }
 
-// forgotten returns the latest ballot time that an earlier run may have promised without leaving a record.
+// forgotten returns the latest ballot time that an earlier run, or a former replica, may have promised without leaving a record.
 //
 // A bound from a fast clock would date all conditional writes into the future. So it holds only while a round of that run may be going on.
 func (b *ballotBound) forgotten() int64 {
-	at := b.events.BallotBoundAtStart()
+	at := b.events.ForgottenBallots()
 	if at != 0 && at-boundLead > b.clock.Trusted().Add(clockSlack).UnixMicro() && b.now().Sub(b.started) > roundTime {
 		return 0
 	}

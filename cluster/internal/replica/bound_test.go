@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/testutil/linearizable"
@@ -95,6 +97,7 @@ func tickets(t *testing.T, seed uint64) (got tally) {
 			w.Cut(a.host, b.host)
 			w.Cut(b.host, a.host)
 		}
+		r.olderPeers = false
 		draw(a, key)
 		r.run(upTo(30 * time.Millisecond))
 		if draw(a, key); random.IntN(2) == 0 {
@@ -108,6 +111,7 @@ func tickets(t *testing.T, seed uint64) (got tally) {
 		r.run(upTo(4 * time.Millisecond))
 		victim.host.Skew(-upTo(skew))
 		victim.reboot()
+		r.olderPeers = random.IntN(3) == 0 // a member of which gossip has not heard counts as an older one
 		r.run(upTo(20 * time.Millisecond))
 		w.Heal()
 		r.run(time.Second)
@@ -209,6 +213,64 @@ func TestReadBetweenSteps(t *testing.T) {
 		n.drawTicket(1, func(int, int64) {})
 		if r.run(100 * time.Millisecond); syncs.Load()-before < 2+3 {
 			t.Errorf("%d syncs are too few for the commit on a majority, and the proposal on all", syncs.Load()-before)
+		}
+	})
+}
+
+// TestFinishKeepsLastCommit starts from what a power cut can leave: one replica alone has the last commit, and the next proposal. The round
+// that finishes this proposal must bring the commit to a majority too, although it reads other rows.
+func TestFinishKeepsLastCommit(t *testing.T) {
+	for _, olderPeers := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			r, _ := syncingRing(t, 1)
+			defer r.close()
+			r.olderPeers = olderPeers
+			holder, n := r.nodes[0], r.nodes[1]
+			for ticket, verb := range []messaging.Verb{messaging.PaxosCommit, messaging.PaxosPropose} {
+				b, ballot := builderOf(r.table, 1), paxos.Ballot{Time: holder.clock.Timestamp()}
+				b.Row([][]byte{intBytes(ticket)})
+				b.Cell(row.Cell{Column: 3, Value: intBytes(ticket), Timestamp: ballot.Time, Local: row.NoLocal})
+				change := request.EncodeMutations(nil, []request.Mutation{b.Mutation()})
+				_, err := holder.replica.acceptor.step(verb, &paxos.Request{Table: r.table.ID, Key: intBytes(1), Ballot: ballot, Change: change}, true)
+				n.must(err)
+			}
+			r.world.Partition(r.nodes[2].host)
+			other := row.Bound{Values: [][]byte{intBytes(9)}, Inclusive: true}
+			rd := &request.Read{Table: r.table, Keys: [][]byte{intBytes(1)}, Slices: []row.Slice{{Start: other, End: other}}, Now: n.host.Now().Unix()}
+			n.coord.StartCAS(t.Context(), coordinator.Conditional{
+				Placement: n.placement(), Read: rd, Serial: cql.Serial, Commit: cql.One,
+				Decide: func(row.Iterator, int64) ([]request.Mutation, bool, error) { return nil, false, nil },
+			}, func(_ bool, err error) { n.must(err) })
+			r.run(time.Second)
+			r.world.Heal()
+			r.world.Partition(holder.host)
+			next := -1
+			n.drawTicket(1, func(ticket int, _ int64) { next = ticket })
+			if r.run(5 * time.Second); next != 2 {
+				t.Errorf("older peers: %v: ticket %d follows the tickets 0 and 1", olderPeers, next)
+			}
+		})
+	}
+}
+
+// TestForgottenPromisesMove checks that a node which takes over from a crashed one keeps the promises that the crash may have erased.
+func TestForgottenPromisesMove(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := syncingRing(t, 1)
+		defer r.close()
+		source, heir := r.nodes[0], r.nodes[2]
+		r.world.Partition(heir.host)
+		source.drawTicket(1, func(int, int64) {})
+		r.run(100 * time.Millisecond)
+		promised := r.world.Now().UnixMicro()
+		if heir.must(heir.replica.events.Learn(source.replica.events.Records())); heir.replica.acceptor.bound.forgotten() != 0 {
+			t.Error("a node that has forgotten nothing has passed on a bound")
+		}
+		source.reboot()
+		heir.must(heir.replica.events.Learn(source.replica.events.Records()))
+		heir.must(heir.engine.Sync())
+		if heir.reboot(); heir.replica.acceptor.bound.forgotten() < promised {
+			t.Error("the heir would accept a ballot that the source may have promised to refuse")
 		}
 	})
 }

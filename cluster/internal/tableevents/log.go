@@ -105,6 +105,7 @@ func (g *Log) Load(ctx context.Context) error {
 	g.started, g.loaded = g.Mark(), true
 	g.known.Store(&all)
 	g.forgetOldDrops()
+	_ = g.noteForgotten(0) // a full disk must not stop the start
 	return nil
 }
 

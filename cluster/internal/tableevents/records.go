@@ -47,6 +47,8 @@ const (
 	BallotsFetched Kind = "ballots fetched"
 	// ballotBound holds a ballot time in microseconds (see Log.SetBallotBound). The record has the zero table id.
 	ballotBound Kind = "ballot bound"
+	// forgottenBallots holds a ballot time in microseconds (see Log.ForgottenBallots). The record has the zero table id.
+	forgottenBallots Kind = "forgotten ballots"
 	// purgeMark holds a write timestamp in place of a time (see Records.PurgeMark).
 	purgeMark Kind = "purge mark"
 	// olderPeer says by its presence that another node may have purged tombstones without a mark. The record has the zero table id.
