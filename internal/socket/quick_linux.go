@@ -114,26 +114,37 @@ func (c *conn) Write(b []byte) (sent int, err error) {
 	return sent, err
 }
 
-// A busy process sets a timer for monitorNap, which wakes the monitor without further system calls. That timer would wake an idle process
-// once more for each message, so only one in callsPerTimer calls sets it.
+// A busy process keeps a timer of monitorNap running, which wakes the monitor without further system calls. That timer would wake an idle
+// process once more for each message, so only one in callsPerTimer calls starts it, and it ends after a period without a call.
 const (
 	monitorNap    = 10 * time.Millisecond
 	callsPerTimer = 128
 )
 
-var (
-	napBounded   atomic.Bool
-	monitorCalls atomic.Uint32
+// These are the states of that timer.
+const (
+	timerOff = iota
+	timerUnused
+	timerUsed
 )
+
+var monitorTimer, monitorCalls atomic.Uint32
 
 // KeepMonitor wakes the Go runtime's monitor thread from time to time. That thread is needed to preempt long requests. In an idle process
 // it sleeps until the next timer, or until an ordinary system call wakes it. The raw system calls of this package do not wake it.
 func KeepMonitor() {
-	if napBounded.Load() {
+	if monitorTimer.Load() == timerUsed || monitorTimer.CompareAndSwap(timerUnused, timerUsed) {
 		return
 	}
-	if monitorCalls.Add(1)%callsPerTimer == 0 && !napBounded.Swap(true) {
-		time.AfterFunc(monitorNap, func() { napBounded.Store(false) })
+	if monitorCalls.Add(1)%callsPerTimer == 0 && monitorTimer.CompareAndSwap(timerOff, timerUnused) {
+		time.AfterFunc(monitorNap, renewTimer)
 	}
 	_, _, _ = syscall.Syscall(syscall.SYS_GETPID, 0, 0, 0)
+}
+
+func renewTimer() {
+	if !monitorTimer.CompareAndSwap(timerUnused, timerOff) {
+		monitorTimer.Store(timerUnused)
+		time.AfterFunc(monitorNap, renewTimer)
+	}
 }

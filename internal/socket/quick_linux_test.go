@@ -102,7 +102,7 @@ func TestRestful(t *testing.T) {
 	a, _ := connect(t)
 	a = Restful(a.(*conn).TCPConn, &resting)
 	for _, rests := range []bool{true, false} {
-		harness.Await(t, "no timer stands in for the calls", func() bool { return !napBounded.Load() })
+		harness.Await(t, "no timer stands in for the calls", func() bool { return monitorTimer.Load() == timerOff })
 		resting.Store(rests)
 		before := monitorCalls.Load()
 		_, err := a.Write([]byte{0})

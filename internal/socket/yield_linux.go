@@ -3,10 +3,11 @@
 package socket
 
 import (
-	"encoding/binary"
 	"os"
 	"runtime"
+	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -19,29 +20,53 @@ const turn = 500 * time.Microsecond
 // not poll the sockets.
 func Yield() {
 	awaitPoll()
+	KeepMonitor()
 	runtime.Gosched()
 }
 
-// awaitPoll blocks until the Go runtime next polls the sockets. It does so by waiting for an eventfd that it has signalled itself. After
+// bell is an eventfd that the Go runtime polls together with the sockets. Each write to it is a new event, so nobody needs to read it.
+type bell struct {
+	file *os.File
+	raw  syscall.RawConn
+}
+
+// spareBells saves the five system calls that open, register and close a bell.
+var spareBells = make(chan bell, 4)
+
+func takeBell() (b bell, err error) {
+	select {
+	case b = <-spareBells:
+		return b, nil
+	default:
+	}
+	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
+	if err == nil {
+		b.file = os.NewFile(uintptr(fd), "eventfd")
+		b.raw, err = b.file.SyscallConn()
+	}
+	return b, err
+}
+
+// awaitPoll blocks until the Go runtime next polls the sockets. It does so by waiting for a bell that it has rung itself. After
 // an error it returns at once, which only costs fairness.
 func awaitPoll() {
-	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
+	b, err := takeBell()
 	if err != nil {
 		return
 	}
-	f := os.NewFile(uintptr(fd), "eventfd")
-	defer func() { _ = f.Close() }()
-	raw, err := f.SyscallConn()
-	if err != nil {
-		return
-	}
-	raised := false
-	_ = raw.Read(func(uintptr) (done bool) {
-		if raised {
+	rung := false
+	_ = b.raw.Read(func(fd uintptr) (done bool) {
+		if rung {
 			return true
 		}
-		raised = true
-		_, err := unix.Write(fd, binary.NativeEndian.AppendUint64(nil, 1))
-		return err != nil
+		one := uint64(1)
+		_, _, errno := syscall.RawSyscall(syscall.SYS_WRITE, fd, uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one))
+		rung = true
+		return errno != 0
 	})
+	select {
+	case spareBells <- b:
+	default:
+		_ = b.file.Close()
+	}
 }
