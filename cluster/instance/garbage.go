@@ -7,6 +7,7 @@ import (
 	"runtime/metrics"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/hugepage"
 	"github.com/helenusdb/helenus/internal/pulse"
 )
 
@@ -40,5 +41,15 @@ func BoundGarbage(ctx context.Context) {
 			debug.SetGCPercent(p)
 			set = p
 		}
+	}
+}
+
+// leastForHugePages is the lowest memory_limit that has room for huge pages.
+const leastForHugePages = 1 << 30
+
+// UseHugePages keeps the heap in huge pages while the node is busy, until ctx ends. It returns at once if the node has little memory.
+func (b *Budget) UseHugePages(ctx context.Context) {
+	if b.limit >= leastForHugePages {
+		hugepage.Gather(ctx)
 	}
 }

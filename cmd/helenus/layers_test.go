@@ -94,7 +94,7 @@ var allowedImports = map[string]string{
 	"planner/impact":           "cql/schema cql/statements cql/types parser planner",
 
 	"cluster/localring": "cluster/faultnet cluster/instance cluster/instance/config storage/vfs",
-	"cluster/instance": "cql/intercept cql/statements internal/socket storage/commitlog cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
+	"cluster/instance": "internal/hugepage cql/intercept cql/statements internal/socket storage/commitlog cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
 		"cluster/internal/seeds cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
 		"cql/certs cql/guardrail internal/latency cql/schema cql/server internal/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
@@ -369,6 +369,7 @@ var allowedImports = map[string]string{
 	"internal/testutil/simulator":    "internal/harness cluster/messaging storage/vfs",
 	"internal/testutil/spareport":    "",
 	"internal/textfile":              "",
+	"internal/hugepage":              "",
 	"internal/pulse":                 "",
 	"internal/wake":                  "",
 	"internal/workers":               "",

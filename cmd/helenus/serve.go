@@ -38,6 +38,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 		watching, stop := context.WithCancel(ctx)
 		defer stop()
 		garbage.Go(func() { instance.BoundGarbage(watching) })
+		garbage.Go(func() { b.UseHugePages(watching) })
 		garbage.Go(func() { b.WatchContainer(watching, log) })
 	}
 	if f.pidFile != "" {
