@@ -169,7 +169,7 @@ func (q *wordQuery) rankFile(f *File, parts []wordPart, window [2]uint32) *ranki
 			if x.End <= window[0] || x.First >= window[1] {
 				continue
 			}
-			q.lengths = lengthReader{window: f.window(searching), of: x.Blobs[2], size: x.Blobs[2][1] / int64(x.End-x.First)}
+			q.lengths = lengthReader{window: f.window(sampling), of: x.Blobs[2], size: x.Blobs[2][1] / int64(x.End-x.First)}
 			q.take = func(id uint32, points request.Points) {
 				if id += x.First; len(q.sieves) == 0 || q.sieves.pass(rows.printsFrom(id, id+1)[0]) {
 					offer(scored{id, points})

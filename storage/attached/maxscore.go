@@ -77,6 +77,9 @@ func (w *wordSearch) score(from, to uint32) {
 	for _, p := range w.sorted[weak:] {
 		w.add(p, from, to, w.floor-(total-p.bound))
 	}
+	if w.touched == [stride / 64]uint64{} {
+		return
+	}
 	found := w.collect(from, w.floor-rest)
 	for _, p := range slices.Backward(w.sorted[:weak]) {
 		if rest -= p.bound; p.bound > 0 {
@@ -100,16 +103,21 @@ func (w *wordSearch) split() (weak int, sum request.Points) {
 	return weak, sum
 }
 
-// add adds a word's points to the sums. It skips a block that cannot give more than "needed", because no text of that block can then reach
+// add adds a word's points to the sums. It skips the blocks and texts that cannot give more than "needed", because such a text cannot reach
 // the floor, whichever other words it has.
 func (w *wordSearch) add(p *postings, from, to uint32, needed request.Points) {
 	for ; ; p.nextBlock() {
 		if p.most > needed && p.seek(from) < to {
-			i := p.i
+			i, repeated := p.i, p.once <= needed
 			for ; i < p.n && p.ids[i] < to; i++ {
-				at := (p.ids[i] - from) % stride
-				w.touched[at/64] |= 1 << (at % 64)
-				w.sums[at] += p.weight.Points(p.count(i), w.lengths.get(p.ids[i]))
+				count := p.count(i)
+				if repeated && count == 1 {
+					continue
+				}
+				if points, at := p.weight.Points(count, w.lengths.get(p.ids[i])), (p.ids[i]-from)%stride; points > needed {
+					w.touched[at/64] |= 1 << (at % 64)
+					w.sums[at] += points
+				}
 			}
 			p.i = min(i, p.n-1)
 		}
@@ -139,6 +147,9 @@ func (w *wordSearch) collect(from uint32, needed request.Points) []scored {
 func (w *wordSearch) lookUp(p *postings, found []scored, needed request.Points) []scored {
 	n := 0
 	for _, x := range found {
+		if p.skipTo(x.id); x.points+p.most <= needed {
+			continue
+		}
 		if p.seek(x.id) == x.id {
 			x.points += p.weight.Points(p.count(p.i), w.lengths.get(x.id))
 		} else if w.all {

@@ -27,6 +27,8 @@ type postings struct {
 	number             int
 	from, last, offset uint32
 	most               request.Points
+	// once is the most points that the block can give to a text that has the word once.
+	once request.Points
 	// If the current block is decoded, "i" is the position of its first entry that was not passed yet.
 	decoded bool
 	i       int
@@ -39,8 +41,13 @@ type postings struct {
 }
 
 func (p *postings) begin(total int, most peak) {
-	p.total, p.most = total, most.bound(p.weight)
+	p.total = total
+	p.setPeak(most)
 	p.entries, p.at, p.number, p.n, p.read = nil, 0, -1, 0, 0
+}
+
+func (p *postings) setPeak(k peak) {
+	p.most, p.once = k.bound(p.weight), p.weight.Points(1, uint32(k[0]))
 }
 
 func (p *postings) openListed(l wordList) {
@@ -81,7 +88,7 @@ func (p *postings) nextBlock() {
 	default:
 		head := p.head(p.number)
 		p.last, p.offset, p.decoded = binary.LittleEndian.Uint32(head), binary.LittleEndian.Uint32(head[4:]), false
-		p.most = peak(head[8:]).bound(p.weight)
+		p.setPeak(peak(head[8:]))
 	}
 }
 

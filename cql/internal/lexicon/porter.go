@@ -48,6 +48,19 @@ var porterSteps = [...]struct {
 	}},
 }
 
+// porterTails spares most words the search among the endings. For each result of tailOf, it has a bit for each step with such an ending.
+var porterTails = func() (steps [1 << 10]byte) {
+	for i, step := range porterSteps {
+		for _, e := range step.endings {
+			steps[tailOf(e[0])] |= 1 << i
+		}
+	}
+	return steps
+}()
+
+// tailOf hashes the last two bytes of a word.
+func tailOf(word string) int { return int(word[len(word)-2]&31)<<5 | int(word[len(word)-1]&31) }
+
 // porterStem applies Porter's algorithm of 1980, with its author's later changes, as Lucene does. Snowball's "porter" lacks those changes, and
 // go-porterstemmer differs from Lucene for short words.
 func porterStem(word string) string {
@@ -58,9 +71,12 @@ func porterStem(word string) string {
 	if stem, ok := strings.CutSuffix(word, "y"); ok && formOf(stem).hasVowel {
 		word = stem + "i"
 	}
-	for _, step := range porterSteps {
+	for i, step := range &porterSteps {
+		if len(word) < 2 || porterTails[tailOf(word)]&(1<<i) == 0 {
+			continue
+		}
 		for _, e := range step.endings {
-			if e[0][len(e[0])-1] != word[len(word)-1] || !strings.HasSuffix(word, e[0]) {
+			if !strings.HasSuffix(word, e[0]) {
 				continue
 			}
 			if stem := word[:len(word)-len(e[0])]; formOf(stem).measure >= step.measure && (e[0] != "ion" || endsWith(stem, "s", "t")) {
