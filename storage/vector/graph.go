@@ -363,9 +363,13 @@ func (w *walker) sift(p *point, first, end uint32, of Subset, top *Top) {
 	}
 	for at := first; at < end; {
 		for codes := w.codesFrom(at, end); len(codes) > 0; codes, at = codes[w.codeSize:], at+1 {
-			if score := -float32(best.Codes(p.code, codes)); score > top.floor || !top.cut { // spares most calls
-				top.Offer(at, score)
+			if top.cut {
+				far := best.Far(p.code, codes, uint32(min(-float64(top.floor), math.MaxUint32)))
+				if codes, at = codes[far*w.codeSize:], at+uint32(far); len(codes) == 0 {
+					break
+				}
 			}
+			top.Offer(at, -float32(best.Codes(p.code, codes)))
 		}
 	}
 }

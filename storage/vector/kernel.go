@@ -13,6 +13,8 @@ type kernels struct {
 	distance func(a, b *float32, n int) float32
 	cosine   func(a, b *float32, n int) (dot, aa, bb float32)
 	codes    func(a, b *int8, n int) uint32
+	// far implements Far for "count" codes, which must be positive. It may be nil.
+	far func(a, b *int8, n, count int, limit uint32) int
 }
 
 const codeLanes = 32
@@ -76,3 +78,16 @@ func (k *kernels) Cosine(a, b []float32) (dot, aa, bb float32) {
 
 // Codes returns the squared Euclidean distance of two quantized vectors, whose length is a positive multiple of codeLanes.
 func (k *kernels) Codes(a, b []int8) uint32 { return k.codes(&a[0], &b[:len(a)][0], len(a)) }
+
+// Far returns how many of the codes at the start of a list have at least the squared distance "limit" from a. It may stop early.
+func (k *kernels) Far(a, list []int8, limit uint32) (far int) {
+	// The garbage collector has to wait for assembler code, so one call looks at a limited number of codes.
+	count := min(len(list)/len(a), 4096)
+	if k.far != nil && count > 0 {
+		return k.far(&a[0], &list[0], len(a), count, limit)
+	}
+	for far < count && k.Codes(a, list[far*len(a):]) >= limit {
+		far++
+	}
+	return far
+}

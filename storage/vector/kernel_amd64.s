@@ -97,35 +97,74 @@ TEXT ·cosineAVX512(SB), NOSPLIT, $0-36
 	MOVSS X2, bb+32(FP)
 	RET
 
-// The distance of two codes is below 256, so it is the greater less the smaller one as an unsigned byte.
+// DIFFER adds the squared differences of the 32 elements at the offset BX to the lanes of Y0, and advances BX. Y3 must be zero. The
+// difference of two elements is below 256, so it is the greater less the smaller one as an unsigned byte.
+#define DIFFER \
+	VMOVDQU (SI)(BX*1), Y4; VMOVDQU (DI)(BX*1), Y5; \
+	VPMAXSB Y4, Y5, Y6; VPMINSB Y4, Y5, Y4; VPSUBB Y4, Y6, Y6; \
+	VPUNPCKLBW Y3, Y6, Y4; VPUNPCKHBW Y3, Y6, Y5; \
+	VPMADDWD Y4, Y4, Y4; VPMADDWD Y5, Y5, Y5; \
+	VPADDD Y4, Y5, Y5; VPADDD Y5, Y0, Y0; \
+	ADDQ $32, BX
+
+// TOTAL adds the lanes of Y0 into AX.
+#define TOTAL \
+	VEXTRACTI128 $1, Y0, X1; VPADDD X1, X0, X1; \
+	VPSHUFD $0x4e, X1, X2; VPADDD X2, X1, X1; \
+	VPSHUFD $0xb1, X1, X2; VPADDD X2, X1, X1; \
+	VMOVD X1, AX
+
 TEXT ·codesAVX2(SB), NOSPLIT, $0-28
 	ARGUMENTS
+	XORQ BX, BX
 
 next:
-	VMOVDQU    (SI), Y4
-	VMOVDQU    (DI), Y5
-	VPMAXSB    Y4, Y5, Y6
-	VPMINSB    Y4, Y5, Y4
-	VPSUBB     Y4, Y6, Y6
-	VPUNPCKLBW Y3, Y6, Y4
-	VPUNPCKHBW Y3, Y6, Y5
-	VPMADDWD   Y4, Y4, Y4
-	VPMADDWD   Y5, Y5, Y5
-	VPADDD     Y4, Y0, Y0
-	VPADDD     Y5, Y1, Y1
-	ADDQ       $32, SI
-	ADDQ       $32, DI
-	SUBQ       $32, CX
-	JNE        next
+	DIFFER
+	CMPQ BX, CX
+	JNE  next
 
-	VPADDD       Y1, Y0, Y0
-	VEXTRACTI128 $1, Y0, X1
-	VPADDD       X1, X0, X0
-	VPSHUFD      $0x4e, X0, X1
-	VPADDD       X1, X0, X0
-	VPSHUFD      $0xb1, X0, X1
-	VPADDD       X1, X0, X0
-	VMOVD        X0, AX
+	TOTAL
 	VZEROUPPER
-	MOVL         AX, ret+24(FP)
+	MOVL AX, ret+24(FP)
+	RET
+
+// farAVX2 looks at the sum after each 64 elements, because most codes reach the limit long before their end. DX counts the far codes.
+TEXT ·farAVX2(SB), NOSPLIT, $0-48
+	ARGUMENTS
+	MOVQ count+24(FP), R8
+	MOVL limit+32(FP), R9
+	XORQ DX, DX
+	MOVQ CX, R10
+	SHLQ $5, R10
+	ADDQ DI, R10           // the code to prefetch
+
+code:
+	VPXOR Y0, Y0, Y0
+	XORQ  BX, BX
+
+line:
+	PREFETCHT0 (R10)(BX*1)
+	DIFFER
+	CMPQ       BX, CX
+	JEQ        judge
+	DIFFER
+
+judge:
+	TOTAL
+	CMPL AX, R9
+	JCC  far
+	CMPQ BX, CX
+	JNE  line
+	JMP  done
+
+far:
+	ADDQ CX, DI
+	ADDQ CX, R10
+	INCQ DX
+	CMPQ DX, R8
+	JNE  code
+
+done:
+	VZEROUPPER
+	MOVQ DX, ret+40(FP)
 	RET

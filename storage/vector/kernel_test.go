@@ -3,6 +3,7 @@ package vector
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 )
 
@@ -34,6 +35,12 @@ func TestKernels(t *testing.T) {
 					}
 					if got, want := k.Codes(a, b), plain.Codes(a, b); got != want {
 						t.Fatalf("codes of length %d: %d, want %d", n, got, want)
+					}
+					list := slices.Concat(b, b, a, b)
+					for limit, want := range map[uint32]int{0: 4, 1: 2, plain.Codes(a, b): 2, plain.Codes(a, b) + 1: 0} {
+						if got := k.Far(a, list, limit); got != want || plain.Far(a, list, limit) != want {
+							t.Fatalf("%d codes of length %d are %d away, want %d", got, n, limit, want)
+						}
 					}
 				}
 			}
