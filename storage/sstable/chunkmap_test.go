@@ -164,6 +164,21 @@ func TestOneReadForSlice(t *testing.T) {
 			t.Errorf("with the limit %d, the slice takes %d reads, up to byte %d", limit, got, f.w.expected)
 		}
 	}
+	for _, c := range []struct{ limit, rows, reads int }{{50, 50, 1}, {0, 400, 3}} {
+		var f Finder
+		f.Limit(c.limit)
+		f.Spare(true)
+		fs.take()
+		p, err := f.Lookup(r.Self(), wide.p.Key, []row.Slice{{Start: row.All.Start, End: row.Bound{Values: int32s(450)}}}, true)
+		for i := range int32(c.rows) {
+			if err != nil || !slices.Equal(p.Rows.Next().Row.Clustering[0], int32s(449 - i)[0]) {
+				t.Fatal(i, err)
+			}
+		}
+		if got := fs.take()[CompData]; got > c.reads {
+			t.Errorf("%d rows in reverse order take %d reads", c.rows, got)
+		}
+	}
 }
 
 // TestNoReadAheadBackwards moves a window backwards, as a reversed read does. It must not read again the chunks that it has left behind.

@@ -89,7 +89,12 @@ func (d *DiskWaits) end(n *atomic.Int32) {
 
 func (d *DiskWaits) keepTicking() {
 	if !d.ticking.Load() && d.onStall.Load() != nil && !d.ticking.Swap(true) {
-		time.AfterFunc(stallTime, d.tick)
+		// A stall changes nothing while the disk counts as cold anyway.
+		wait := stallTime
+		if until := d.until.Load(); until != nil {
+			wait = max(wait, time.Until(*until)-4*stallTime)
+		}
+		time.AfterFunc(wait, d.tick)
 	}
 }
 
@@ -117,7 +122,9 @@ func (d *DiskWaits) note(begun time.Time) {
 	took, score := time.Since(begun), d.score.Load()
 	switch {
 	case took >= slowLoad && score >= coldScore:
-		d.until.Store(new(begun.Add(took + coldTime)))
+		if until := d.until.Load(); until == nil || until.Sub(begun) < took+coldTime*9/10 {
+			d.until.Store(new(begun.Add(took + coldTime)))
+		}
 	case took >= slowLoad:
 		d.score.Store(score + slowWeight)
 	case score > 0:

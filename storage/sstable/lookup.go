@@ -236,7 +236,7 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 		blocks = &f.whole
 	}
 	f.s.start(v, &f.p, blocks, slices, reversed)
-	if e.Index != notIndexed && !reversed {
+	if e.Index != notIndexed {
 		f.s.rowLimit, f.w.slicer = f.rowLimit, &f.s
 	}
 	f.p.slices = &f.s

@@ -89,18 +89,21 @@ func (s *slicer) seek(c row.Cut) {
 // sliceAhead limits the bytes that one disk read fetches ahead within a slice.
 const sliceAhead = 128 << 10
 
-// expectedEnd estimates up to which position in the file a forward read will need the current slice. The window asks when it must go to the
-// disk, so that one read fetches several chunks.
-func (s *slicer) expectedEnd() int64 {
-	last, err := s.blocks.floor(s.slices[s.i].end)
-	if err != nil { // the read itself does not need that part of the index
-		return 0
-	}
+// expected estimates between which positions in the file the read will need the current slice. The window asks when it must go to the
+// disk, so that one read fetches several chunks. For a forward read, "from" is 0.
+func (s *slicer) expected() (from, to int64) {
 	r, ahead := s.v.r, int64(sliceAhead)
 	if rows := r.stats.Stats.Rows; s.rowLimit > 0 && s.rowLimit < sliceAhead && rows > 0 {
 		ahead = min(r.data.length/rows*int64(s.rowLimit), ahead)
 	}
-	return min(max(s.latestStart, s.p.pos)+ahead, s.p.start+last.end)
+	if s.reversed {
+		return s.p.start + max(s.first, s.block.start-ahead), s.p.start + min(s.block.end, s.block.start+sliceAhead)
+	}
+	last, err := s.blocks.floor(s.slices[s.i].end)
+	if err != nil { // the read itself does not need that part of the index
+		return 0, 0
+	}
+	return 0, min(max(s.latestStart, s.p.pos)+ahead, s.p.start+last.end)
 }
 
 // forward implements partition.next for reading in the order of the file.

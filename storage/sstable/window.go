@@ -54,18 +54,37 @@ func (w *window) load(dst []byte, i int64) ([]byte, error) {
 		w.run.reset(p.data, 0)
 		w.run.waits, w.run.meter = p.waits, w.meter
 	}
-	if w.slicer != nil && i*p.step >= w.expected {
-		w.expected = w.slicer.expectedEnd()
+	if w.slicer != nil && (i*p.step >= w.expected || i < w.behind/p.step) {
+		if w.behind, w.expected = w.slicer.expected(); w.slicer.reversed {
+			w.readBehind(i)
+		}
 	}
 	last := (min(max(w.until, w.expected), p.length, i*p.step+mostRun) - 1) / p.step
 	if w.run.ahead = 0; last > i {
 		w.run.ahead = p.data.storedBytes(int(i), int(last), &w.chunks)
 	}
 	dst, err := p.data.appendChunk(dst[:0], int(i), w.run, &w.chunks, w.chance >= 1 || rand.Float64() < w.chance)
-	if last <= i {
+	if last <= i && w.behind == 0 {
 		w.endRun()
 	}
 	return dst, err
+}
+
+// readBehind fetches the chunks that a reversed read expects, if the i-th one is among them. After an error, each chunk is read alone, so
+// that only the damage of a needed chunk is reported.
+func (w *window) readBehind(i int64) {
+	p := w.p
+	first, last := w.behind/p.step, (min(w.expected, p.length)-1)/p.step
+	if i <= first || i > last {
+		return
+	}
+	at, err := first*p.step, error(nil)
+	if p.data.info != nil {
+		at, _, err = p.data.extent(int(first), &w.chunks)
+	}
+	if w.run.ahead, w.run.buf = p.data.storedBytes(int(first), int(last), &w.chunks), w.run.buf[:0]; err == nil {
+		_, _ = w.run.bytes(at, 0)
+	}
 }
 
 // endRun returns the buffer of stored chunks to its pool. A large buffer is dropped, because every small read could come to hold one.
@@ -166,8 +185,10 @@ type window struct {
 	// expected is the position up to which the reader expects to need the data, and until is the end of the current request. run
 	// holds the stored chunks that were read ahead for those. slicer, unless it is nil, renews the expectation.
 	expected, until int64
-	run             *rawReader
-	slicer          *slicer
+	// behind is the position down to which a reversed read expects to need the data, or 0.
+	behind int64
+	run    *rawReader
+	slicer *slicer
 	// chunks is the most recently used block of the chunks' offsets or checksums.
 	chunks numberBlock
 	c      cursor // the cursor returned by at
@@ -183,7 +204,7 @@ const scanAhead = 256 << 10
 func (w *window) open(p *paged, chance float64) {
 	w.p, w.moving, w.chance, w.ahead = p, p.cache == nil, chance, 0
 	w.buf, w.base, w.mine, w.raw.f = nil, 0, false, nil
-	if w.expected, w.slicer = 0, nil; w.run != nil {
+	if w.expected, w.behind, w.slicer = 0, 0, nil; w.run != nil {
 		w.endRun()
 	}
 	w.latest.b, w.before.b, w.chunks.of, w.chunks.b = nil, nil, nil, nil
