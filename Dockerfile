@@ -13,7 +13,7 @@ ENV CGO_ENABLED=0 GOFLAGS=-trimpath
 WORKDIR /source
 COPY . .
 # Time zones are built in, because the small image has none.
-RUN go build -tags timetzdata -ldflags '-s -w' -o /tmp/helenus ./cmd/helenus && \
+RUN go build -pgo packaging/release.pgo -tags timetzdata -ldflags '-s -w' -o /tmp/helenus ./cmd/helenus && \
     go -C packaging run ./roots /tmp/helenus /tmp && \
     for kind in small cassandra bitnami; do mkdir -p /roots/$kind && tar -xpf /tmp/$kind.tar -C /roots/$kind || exit; done && \
     rm /tmp/helenus /tmp/*.tar

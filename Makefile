@@ -295,7 +295,7 @@ neon: ## compare the vector distances in arm64's NEON instructions with those in
 	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
 
 ##@ Benchmarks
-.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense instructions bench-serial bench-feed bench-storage bench-values bench-copy bench-bulk bench-migrate restart wide
+.PHONY: bench bench-paired bench-overview bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense instructions bench-serial bench-feed bench-storage bench-values bench-copy bench-bulk bench-migrate restart wide
 
 bench: build ## Helenus, Cassandra and a server that stores nothing in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
@@ -306,6 +306,11 @@ bench-overview: build ## measure anew what the chart of docs/performance.md show
 	mv bin/memory.txt integration/bench/results
 	grep -E 'memory|Cassandra|(disk reads|KiB read) ' bin/disk.txt > integration/bench/results/disk.txt
 	cd integration && $(GO) run ./bench/chart
+
+bench-paired: .cache/helenus-ba541cb4 ## a profile-guided build beside 0.2.0 in paired rounds, on one node and on three
+	CGO_ENABLED=0 $(GO) build -trimpath -pgo packaging/release.pgo -o $(BIN)-guided ./cmd/helenus
+	cd integration && for ring in false true; do \
+		$(GO) run ./bench -paired $(CURDIR)/$< -ring=$$ring -rounds 11 -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)-guided || exit; done
 
 bench-shapes: build ## over 30 shapes of work beside Cassandra in one run, each also at ten times its size (BENCHFLAGS='-only slice,view' for some)
 	cd integration && $(GO) run ./bench -shapes -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)
@@ -337,7 +342,7 @@ bench-index: build ## indexes and ranked searches beside Cassandra, faiss and Lu
 bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra (25 minutes; needs Linux, and FUSE with fusermount)
 	cd integration && $(GO) run ./bench -dense 30 -memory 128 -seconds 3 -warmup 30 $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
-instructions: build ## the instructions of a write, a read and two searches, held to their budget (needs valgrind on amd64)
+instructions: build ## the instructions and system calls of a write, two reads and two searches, held to their budget (needs valgrind and strace on amd64)
 	cd integration && $(GO) run ./bench -instructions $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-serial: build ## the time of a request that only one core can spend, on one node and on three, and one connection on one core and on two
@@ -369,13 +374,16 @@ wide: ## a partition of 5 M rows and 2 GiB written, read both ways, compacted: h
 	cd integration && $(GO) run ./wide $(BENCHFLAGS)
 
 ##@ Releases and Kubernetes
-.PHONY: image release release-test chart kubernetes
+.PHONY: image profile release release-test chart kubernetes
 
 image: VERSION = $(shell sed -n 's/^const version = "\(.*\)"/\1/p' cmd/helenus/version.go)
 image: ## the three container images, and nothing else (needs only Docker, or another builder in IMAGEBUILD)
 	$(IMAGEBUILD) -t helenus:$(VERSION) .
 	$(IMAGEBUILD) -t helenus:$(VERSION)-cassandra --target cassandra .
 	$(IMAGEBUILD) -t helenus:$(VERSION)-bitnami --target bitnami .
+
+profile: build ## renew packaging/release.pgo, the profile by which the compiler optimizes releases and images (needs Linux)
+	cd integration && $(GO) run ./bench -guide $(CURDIR)/packaging/release.pgo -seconds 6 $(CURDIR)/$(BIN)
 
 release: ## archives, deb, rpm, container images, the Helm chart, wheels, npm packages and jars in RELEASE (bin/release), of TARGETS="linux/amd64 .." or of all systems (images need Debian's apt-get, or RELEASE_DEBS; jars need Java and Maven)
 	cd packaging && $(GO) run . $(abspath $(RELEASE)) $(TARGETS)

@@ -163,7 +163,7 @@ func (r *release) make(goos, arch string) error {
 	}
 	// Time zones are built in: neither Windows nor the image has them.
 	if _, err := command.Output(r.root, []string{"CGO_ENABLED=0", "GOOS=" + goos, "GOARCH=" + arch}, "go", "build", "-trimpath", "-buildvcs=true",
-		"-tags", "timetzdata", "-ldflags", "-s -w", "-o", binary, "./cmd/helenus"); err != nil {
+		"-pgo", "packaging/release.pgo", "-tags", "timetzdata", "-ldflags", "-s -w", "-o", binary, "./cmd/helenus"); err != nil {
 		return err
 	}
 	if err := r.archive(goos, arch, binary); err != nil {

@@ -78,6 +78,7 @@ func (t *target) drive(workers int, duration time.Duration, operation func() err
 	n := float64(len(all))
 	at := func(share float64) float64 { return all[int(share*n)].Seconds() * 1e6 }
 	f = figures{PerSecond: n / elapsed.Seconds(), P50: at(.5), P99: at(.99), P999: at(.999), CPU: (after - before).Seconds() * 1e6 / n}
+	f.operations = int64(len(all))
 	f.RSS, err = rss(t.pids)
 	return f, err
 }
@@ -94,24 +95,35 @@ func expect(rows int, q *gocql.Query) error {
 	return nil
 }
 
-// clustered writes or reads single rows of 2,000 partitions with 100 rows each, through gocql.
-func (t *target) clustered(workload string, seconds int) (f figures, err error) {
-	const partitions, each = 2000, 100
-	const insert = "INSERT INTO " + keyspace + ".clustered (pk, ck, v) VALUES (?, ?, ?)"
+// The table of target.clustered has so many partitions, with so many rows each.
+const (
+	clusteredKeys, clusteredRows = 2000, 100
+	writeClustered               = "INSERT INTO " + keyspace + ".clustered (pk, ck, v) VALUES (?, ?, ?)"
+)
+
+func (t *target) fillClustered() error {
+	if err := t.define(createKeyspace(keyspace), "CREATE TABLE "+keyspace+".clustered (pk bigint, ck bigint, v blob, PRIMARY KEY (pk, ck))"); err != nil {
+		return err
+	}
+	v := noise(*value)
+	return t.fill(clusteredKeys*clusteredRows, writeClustered, func(i int) []any { return []any{i / clusteredRows, i % clusteredRows, v} })
+}
+
+// clustered writes or reads single rows through gocql.
+func (t *target) clustered(workload string, duration time.Duration) (f figures, err error) {
 	v := noise(*value)
 	if t.driver == nil {
 		if t.driver, err = t.connect(); err != nil {
 			return f, err
 		}
-		err = t.define(createKeyspace(keyspace), "CREATE TABLE "+keyspace+".clustered (pk bigint, ck bigint, v blob, PRIMARY KEY (pk, ck))")
-		if err = errors.Join(err, t.fill(partitions*each, insert, func(i int) []any { return []any{i / each, i % each, v} })); err != nil {
+		if err = t.fillClustered(); err != nil {
 			return f, err
 		}
 	}
-	return t.drive(64, time.Duration(seconds)*time.Second, func() error {
-		pk, ck := rand.IntN(partitions), rand.IntN(each)
+	return t.drive(64, duration, func() error {
+		pk, ck := rand.IntN(clusteredKeys), rand.IntN(clusteredRows)
 		if workload == "write" || workload == "mixed" && rand.IntN(2) == 0 {
-			return t.driver.Query(insert, pk, ck, v).Exec()
+			return t.driver.Query(writeClustered, pk, ck, v).Exec()
 		}
 		return expect(1, t.driver.Query("SELECT pk, ck, v FROM "+keyspace+".clustered WHERE pk = ? AND ck = ?", pk, ck))
 	})

@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst, -feed, -cores, -serial and -instructions select the other measurements of README.md.
+// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst, -feed, -cores, -serial, -paired and -instructions select the other measurements of README.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -62,6 +62,8 @@ var (
 	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans, -far, -neighbours or -ring; with -index or -dense it replaces Cassandra")
 
 	counted    = flag.Bool("instructions", false, "count the instructions of requests with valgrind, and hold them to their budget")
+	paired     = flag.String("paired", "", "earlier builds, with commas between, to compare with in paired rounds on one node, or with -ring on three")
+	guide      = flag.String("guide", "", "write the profile for a profile-guided build to this file")
 	neighbours = flag.Int("neighbours", 0, "measure a light client beside floods, on 1 or 3 nodes")
 	feedRate   = flag.Int("feed", 0, "measure a change feed on three nodes, with so many writes a second")
 	// With little memory for memtables, both servers flush and compact during the measurement; the size of their data
@@ -103,7 +105,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*counted || *scans || *shaped || *indexes || *cores || *serial || *sizes != "" || *dense > 0 || *neighbours+*feedRate+*burst+*grow+*far+*bank > 0) {
+	if *report != "" && (*counted || *scans || *shaped || *indexes || *cores || *serial || *sizes+*paired+*guide != "" || *dense > 0 || *neighbours+*feedRate+*burst+*grow+*far+*bank > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -137,6 +139,10 @@ func run(bin string) error {
 		return runGrow(bin)
 	}
 	switch {
+	case *paired != "":
+		return runPaired(bin, dir)
+	case *guide != "":
+		return runGuide(bin, dir)
 	case *counted:
 		return runInstructions(bin, dir)
 	case *neighbours > 0:
@@ -323,6 +329,7 @@ func launchHelenus(name, bin, dir, yaml string) (*target, error) {
 // launch starts Helenus or the floor and waits until clients can connect.
 func launch(name, dir, bin string, args ...string) (*target, error) {
 	ready := filepath.Join(dir, name+".ready")
+	_ = os.Remove(ready) // an earlier run under this name may have left it
 	cmd := exec.Command(bin, append(args, "--ready-file", ready)...)
 	out, err := os.Create(filepath.Join(dir, name+".log"))
 	if err != nil {
@@ -410,7 +417,7 @@ func launchCassandra(yaml string) (*target, string) {
 // measure loads a server with 64 workers on 4 connections and measures its processor time.
 func (t *target) measure(bin, dir, workload string, seconds int) (figures, error) {
 	if verb, ok := strings.CutSuffix(workload, byDriver); ok {
-		return t.clustered(verb, seconds)
+		return t.clustered(verb, time.Duration(seconds)*time.Second)
 	}
 	verb, text := strings.CutSuffix(workload, asText)
 	fill := verb != "write" && t.got[verb] == nil && t.name != "floor"
@@ -464,10 +471,12 @@ func (t *target) load(bin, dir, workload string, seconds int, flags ...string) (
 
 func median(list []float64) float64 { return slices.Sorted(slices.Values(list))[len(list)/2] }
 
-func (t *target) median(workload string) figures {
+func (t *target) median(workload string) figures { return medians(t.got[workload]) }
+
+func medians(list []figures) figures {
 	at := func(f func(figures) float64) float64 {
 		var v []float64
-		for _, x := range t.got[workload] {
+		for _, x := range list {
 			v = append(v, f(x))
 		}
 		return median(v)

@@ -37,11 +37,12 @@ func runRings(bin, dir string) error {
 	}
 	targets := []*target{helenus}
 	if *before != "" {
-		earlier, err := launchEarlierRing(dir)
+		earlier, err := launchRing(*before, dir, 0)
 		defer earlier.stop()
 		if err != nil {
 			return err
 		}
+		earlier.name = "before"
 		targets = append(targets, earlier)
 	}
 	cassandra, err := launchCassandraRing("")
@@ -84,11 +85,16 @@ func runRings(bin, dir string) error {
 	return write(targets)
 }
 
-// launchEarlierRing starts three nodes of the program that -before names. The caller stops the target, even after an error.
-func launchEarlierRing(dir string) (*target, error) {
-	t := &target{name: "before", addr: "127.0.42.1:9042", stop: func() {}, got: map[string][]figures{}}
+const ringAdminPort = ":7199"
+
+func ringHost(ring, node int) string { return fmt.Sprint("127.0.42.", 3*ring+node) }
+
+// launchRing starts three nodes of a program. The number chooses their addresses. The caller stops the target, even after an error.
+func launchRing(program, dir string, number int) (*target, error) {
+	seed := ringHost(number, 1)
+	t := &target{addr: seed + ":9042", admin: seed + ringAdminPort, stop: func() {}, got: map[string][]figures{}}
 	for i := 1; i <= 3; i++ {
-		n, err := ringHelenus(*before, dir, fmt.Sprint("127.0.42.", i), "127.0.42.1", "")
+		n, err := ringHelenus(program, dir, ringHost(number, i), seed, "")
 		if err != nil {
 			return t, err
 		}

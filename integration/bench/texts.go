@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -11,10 +12,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // questionWords lists the lengths of the questions.
 var questionWords = []int{1, 3, 8}
+
+const bestTen = "SELECT k FROM bench.texts ORDER BY BM25(body, ?) LIMIT 10"
+
+// busyClients is enough clients to keep the node searching without a pause, as Lucene does in its loop.
+const busyClients = 16
 
 // shortTexts returns texts whose words follow Zipf's law, as those of a language do after its stop words are gone.
 func shortTexts(count, shortest, longest int) []string {
@@ -83,14 +90,62 @@ func runTexts(bin, dir string) error {
 	line("the index", "MiB", []float64{indexBytes(t, "texts"), theirs[0]})
 	for i, questions := range lists[1:] {
 		ours, err := r.perQuery(r.targets, func(t *target, n int) error {
-			return t.driver.Query("SELECT k FROM bench.texts ORDER BY BM25(body, ?) LIMIT 10", questions[n%queries]).Exec()
+			return t.driver.Query(bestTen, questions[n%queries]).Exec()
 		})
 		if err != nil {
 			return err
 		}
 		line(fmt.Sprint("the best ten for ", questionWords[i], " words"), "us", append(ours, theirs[1+i]))
+		busy, err := t.drive(busyClients, time.Duration(*rounds**seconds)*time.Second, func() error {
+			return t.driver.Query(bestTen, questions[rand.IntN(queries)]).Exec()
+		})
+		if err != nil {
+			return err
+		}
+		line(fmt.Sprint("  with ", busyClients, " clients"), "us", []float64{busy.CPU, theirs[1+i]})
 	}
-	return r.either(t)
+	if err := r.either(t); err != nil {
+		return err
+	}
+	t.stop()
+	return floodTexts(bin, dir, lists[1], lists[len(lists)-1])
+}
+
+// floodTexts starts the node again with little memory and the default timeouts. One client floods it with long questions, while two
+// others ask short ones and read rows. Any error of a client ends the run.
+func floodTexts(bin, dir string, short, long []string) error {
+	const mebibytes, depth = 128, 200
+	t, err := launchHelenus("texts", bin, dir, fmt.Sprintf("cql_dialect: 6.0\nmemory_limit: %dMiB\n", mebibytes))
+	if err != nil {
+		return err
+	}
+	defer t.stop()
+	loads := []struct {
+		name, text string
+		workers    int
+		value      func() any
+	}{
+		{fmt.Sprint("a flood of ", depth, " searches"), bestTen, depth, func() any { return long[rand.IntN(queries)] }},
+		{"a search beside it", bestTen, 1, func() any { return short[rand.IntN(queries)] }},
+		{"a read beside it", "SELECT body FROM bench.texts WHERE k = ?", 1, func() any { return rand.IntN(*rows) }},
+	}
+	tails := make([]float64, len(loads))
+	err = together(len(loads), func(_ context.Context, i int) error {
+		s, err := t.connect()
+		if err != nil {
+			return err
+		}
+		defer s.Close()
+		f, err := t.drive(loads[i].workers, 15*time.Second, func() error { return s.Query(loads[i].text, loads[i].value()).Exec() })
+		tails[i] = f.P99 / 1000
+		return err
+	})
+	peak, peakErr := memoryOf(t.pids[0], "VmHWM:")
+	for i, l := range loads {
+		line(l.name, "ms at p99", tails[i:i+1])
+	}
+	line("peak memory; memory_limit", "MiB", []float64{peak, mebibytes})
+	return errors.Join(err, peakErr)
 }
 
 func (r *indexRun) fillTexts(t *target, texts []string) error {
