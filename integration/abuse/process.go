@@ -27,10 +27,19 @@ func (p process) status(name string) int {
 // rss returns the resident memory in MiB.
 func (p process) rss() int { return p.status("VmRSS") >> 10 }
 
-// fds returns the number of open files.
+// keptEventfds is the number of eventfds that a node may keep: one of Go's runtime, and four spare ones of package socket.
+const keptEventfds = 5
+
+// fds returns the number of open files, without the eventfds that the node may keep.
 func (p process) fds() int {
-	list, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", int(p)))
-	return len(list)
+	dir, eventfds := fmt.Sprintf("/proc/%d/fd/", int(p)), 0
+	list, _ := os.ReadDir(dir)
+	for _, fd := range list {
+		if target, _ := os.Readlink(dir + fd.Name()); target == "anon_inode:[eventfd]" {
+			eventfds++
+		}
+	}
+	return len(list) - min(eventfds, keptEventfds)
 }
 
 // cpu returns the processor time used so far, to a hundredth of a second.
