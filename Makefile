@@ -342,7 +342,7 @@ bench-index: build ## indexes and ranked searches beside Cassandra, faiss and Lu
 bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra (25 minutes; needs Linux, and FUSE with fusermount)
 	cd integration && $(GO) run ./bench -dense 30 -memory 128 -seconds 3 -warmup 30 $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
-instructions: build ## the instructions of a write, a read and two searches, held to their budget (needs valgrind on amd64)
+instructions: build ## the instructions and system calls of a write, two reads and two searches, held to their budget (needs valgrind and strace on amd64)
 	cd integration && $(GO) run ./bench -instructions $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-serial: build ## the time of a request that only one core can spend, on one node and on three, and one connection on one core and on two

@@ -20,7 +20,7 @@ import (
 // Times scatter too much to show that a request has become a few percent dearer. Counts of instructions do not. Virtual machines often
 // lack the processor's counters, so valgrind counts them. It sees only the program's own instructions, and not the kernel's.
 
-// instructionBudget has the most instructions that each kind of request may take on amd64.
+// instructionBudget has the most instructions and system calls that each kind of request may take on amd64.
 //
 //go:embed results/instructions.json
 var instructionBudget []byte
@@ -40,31 +40,38 @@ func countedRequests(set *vectorSet) []countedRequest {
 	return []countedRequest{
 		{"write", "INSERT INTO bench.rows (k, c, v) VALUES (?, ?, ?)", 4000, 100, 0, func(i int) []any { return []any{i % 200, i / 200, v} }},
 		{"read", "SELECT k, c, v FROM bench.rows WHERE k = ? AND c = ?", 4000, 100, 1, func(i int) []any { return []any{i % 200, i / 200} }},
+		{"sstable", "SELECT n FROM bench.indexed WHERE k = ?", 4000, 100, 1, func(i int) []any { return []any{i} }},
 		{"range", "SELECT k FROM bench.indexed WHERE n >= ? AND n < ?", 400, 1, found, func(i int) []any { return []any{40 * i, 40*i + found} }},
 		{"vector", fmt.Sprint("SELECT k FROM bench.indexed ORDER BY v ANN OF ? LIMIT ", nearest), queries, 1, nearest, func(i int) []any { return []any{set.queries[i]} }},
 	}
 }
 
 func runInstructions(bin, dir string) error {
-	var budget map[string]float64
+	var budget map[string]map[string]float64
 	if err := json.Unmarshal(instructionBudget, &budget); err != nil {
 		return err
 	}
+	const instructions, calls = "instructions", "system calls"
 	set := synthetic("vectors", countedRows, 16)
-	requests, counts := countedRequests(set), map[string][]float64{}
+	requests, counts := countedRequests(set), map[string]map[string][]float64{instructions: {}, calls: {}}
 	for i, program := range slices.DeleteFunc([]string{bin, *before}, func(p string) bool { return p == "" }) {
 		name := []string{"helenus", "before"}[i]
 		if err := prepareCounted(name, program, dir, set); err != nil {
 			return err
 		}
-		if err := countInstructions(name, program, dir, requests, counts); err != nil {
+		if err := countInstructions(name, program, dir, requests, counts[instructions]); err != nil {
+			return err
+		}
+		if err := countSystemCalls(name, program, dir, requests, counts[calls]); err != nil {
 			return err
 		}
 	}
 	var over error
-	for _, q := range requests {
-		if line(q.name, "instructions", counts[q.name]); counts[q.name][0] > budget[q.name] {
-			over = errors.Join(over, fmt.Errorf("%s exceeds its budget of %.0f instructions in results/instructions.json", q.name, budget[q.name]))
+	for _, unit := range []string{instructions, calls} {
+		for _, q := range requests {
+			if line(q.name, unit, counts[unit][q.name]); counts[unit][q.name][0] > budget[unit][q.name] {
+				over = errors.Join(over, fmt.Errorf("%s exceeds its budget of %v %s in results/instructions.json", q.name, budget[unit][q.name], unit))
+			}
 		}
 	}
 	return over
