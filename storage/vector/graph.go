@@ -166,9 +166,7 @@ func (w *walker) distances(p *point, at []uint32) []float32 {
 			out[i] = w.distance(p, x)
 		}
 	case p.code != nil:
-		for i, b := range itemsOf(w.source, CodeArray, at) {
-			out[i] = float32(best.Codes(p.code, as[int8](b)))
-		}
+		best.EachCode(out, p.code, w.source.Items(CodeArray, at))
 	default:
 		for i, b := range itemsOf(w.source, VectorArray, at) {
 			out[i] = w.between(p.floats, as[float32](b))
@@ -221,14 +219,7 @@ func (w *walker) walk(p *point, level, width int) {
 			continue
 		}
 		from.expanded = true
-		first := len(w.visited)
-		for _, at := range w.links(level, from.at) {
-			if at == none {
-				break
-			}
-			w.visit(at)
-		}
-		reached := w.visited[first:]
+		reached := w.visitAll(w.links(level, from.at))
 		for j, d := range w.distances(p, reached) {
 			if len(w.beam) >= width && d >= w.beam[width-1].distance {
 				continue
@@ -250,6 +241,24 @@ func (w *walker) visit(at uint32) {
 		*word |= bit
 		w.visited = append(w.visited, at)
 	}
+}
+
+// visitAll visits the vectors of a neighbor list, and returns those that are new. The processor could not predict which ones are, so the
+// loop has no branch for that.
+func (w *walker) visitAll(links []uint32) []uint32 {
+	first, seen, n := len(w.visited), w.seen, 0
+	w.visited = slices.Grow(w.visited, Degree)
+	fresh := (*[Degree]uint32)(w.visited[first : first+Degree])
+	for _, at := range links {
+		if at == none {
+			break
+		}
+		word := seen[at/64]
+		seen[at/64], fresh[n&(Degree-1)] = word|1<<(at%64), at
+		n += int(^word >> (at % 64) & 1)
+	}
+	w.visited = w.visited[:first+n]
+	return fresh[:n]
 }
 
 // This method inserts x into the beam, which is the sorted list of the nearest vectors so far, and returns the index of x there. If the

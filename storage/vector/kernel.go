@@ -2,7 +2,11 @@
 // exactly, and a Graph over quantized vectors for large sets. It knows nothing of rows or files.
 package vector
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/helenusdb/helenus/internal/sliceutil"
+)
 
 // kernels is a set of functions that compare the first n elements of two vectors. n must be a positive multiple of kernels.lanes. For
 // quantized vectors, n must be a positive multiple of codeLanes instead.
@@ -15,6 +19,8 @@ type kernels struct {
 	codes    func(a, b *int8, n int) uint32
 	// far implements Far for "count" codes, which must be positive. It may be nil.
 	far func(a, b *int8, n, count int, limit uint32) int
+	// each implements EachCode for "count" codes, which must be positive. It may be nil.
+	each func(a *int8, list *[]byte, n, count int, out *float32)
 }
 
 const codeLanes = 32
@@ -34,7 +40,11 @@ func (k *kernels) agree() bool {
 		x[i], y[i] = int8(i*37), int8(i*i)
 		a[i], b[i] = float32(x[i]), float32(y[i])
 	}
-	return k.results(a, b) == plain.results(a, b) && k.Codes(x, y) == plain.Codes(x, y)
+	apart, list := plain.Codes(x, y), slices.Concat(y, y, x)
+	var each [1]float32
+	k.EachCode(each[:], x, [][]byte{sliceutil.Map(y, func(v int8) byte { return byte(v) })})
+	return each[0] == float32(apart) && k.results(a, b) == plain.results(a, b) && k.Codes(x, y) == apart &&
+		k.Far(x, list, apart) == 2 && k.Far(x, list, apart+1) == 0
 }
 
 func (k *kernels) results(a, b []float32) [5]float32 {
@@ -78,6 +88,21 @@ func (k *kernels) Cosine(a, b []float32) (dot, aa, bb float32) {
 
 // Codes returns the squared Euclidean distance of two quantized vectors, whose length is a positive multiple of codeLanes.
 func (k *kernels) Codes(a, b []int8) uint32 { return k.codes(&a[0], &b[:len(a)][0], len(a)) }
+
+// EachCode stores the squared distance from a to each code of a list in "out".
+func (k *kernels) EachCode(out []float32, a []int8, list [][]byte) {
+	out = out[:len(list)]
+	for _, b := range list {
+		_ = b[len(a)-1] // the assembler code checks no bounds
+	}
+	if k.each != nil && len(list) > 0 {
+		k.each(&a[0], &list[0], len(a), len(list), &out[0])
+		return
+	}
+	for i, b := range prefetched(list) {
+		out[i] = float32(k.Codes(a, as[int8](b)))
+	}
+}
 
 // Far returns how many of the codes at the start of a list have at least the squared distance "limit" from a. It may stop early.
 func (k *kernels) Far(a, list []int8, limit uint32) (far int) {

@@ -168,3 +168,52 @@ done:
 	VZEROUPPER
 	MOVQ DX, ret+40(FP)
 	RET
+
+// eachAVX2 first prefetches up to 1 KiB of each code. R10 walks over the list, whose slices take 24 bytes each and end at R8.
+TEXT ·eachAVX2(SB), NOSPLIT, $0-40
+	MOVQ  a+0(FP), SI
+	MOVQ  list+8(FP), R10
+	MOVQ  n+16(FP), CX
+	MOVQ  count+24(FP), R8
+	MOVQ  out+32(FP), R9
+	VPXOR Y3, Y3, Y3
+	IMULQ $24, R8
+	ADDQ  R10, R8
+	MOVQ  $1024, DX
+	CMPQ  CX, DX
+	CMOVQLT CX, DX
+	DECQ  DX
+
+fetch:
+	MOVQ       (R10), DI
+	MOVQ       DX, BX
+
+line:
+	PREFETCHT0 (DI)(BX*1)
+	SUBQ       $64, BX
+	JG         line
+	PREFETCHT0 (DI)
+	ADDQ       $24, R10
+	CMPQ       R10, R8
+	JNE        fetch
+	MOVQ       list+8(FP), R10
+
+code:
+	MOVQ  (R10), DI
+	VPXOR Y0, Y0, Y0
+	XORQ  BX, BX
+
+next:
+	DIFFER
+	CMPQ BX, CX
+	JNE  next
+
+	TOTAL
+	VCVTSI2SSQ AX, X0, X0
+	VMOVSS     X0, (R9)
+	ADDQ       $4, R9
+	ADDQ       $24, R10
+	CMPQ       R10, R8
+	JNE        code
+	VZEROUPPER
+	RET

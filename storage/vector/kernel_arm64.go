@@ -2,7 +2,7 @@ package vector
 
 // available returns the kernels that this processor can run. Every arm64 processor has NEON.
 func available() []*kernels {
-	return []*kernels{{"NEON", 4, dotNEON, distanceNEON, cosineNEON, codesNEON, nil}}
+	return []*kernels{{"NEON", 4, dotNEON, distanceNEON, cosineNEON, codesNEON, nil, nil}}
 }
 
 //go:noescape

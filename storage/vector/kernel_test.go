@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // TestKernels compares each kernel that the processor has with the plain one, at every length and at odd addresses.
@@ -35,6 +37,10 @@ func TestKernels(t *testing.T) {
 					}
 					if got, want := k.Codes(a, b), plain.Codes(a, b); got != want {
 						t.Fatalf("codes of length %d: %d, want %d", n, got, want)
+					}
+					each, unsigned := make([]float32, 2), func(v int8) byte { return byte(v) }
+					if k.EachCode(each, a, [][]byte{sliceutil.Map(b, unsigned), sliceutil.Map(a, unsigned)}); each[0] != float32(plain.Codes(a, b)) || each[1] != 0 {
+						t.Fatalf("a list of codes of length %d: %v", n, each)
 					}
 					list := slices.Concat(b, b, a, b)
 					for limit, want := range map[uint32]int{0: 4, 1: 2, plain.Codes(a, b): 2, plain.Codes(a, b) + 1: 0} {

@@ -43,9 +43,11 @@ func as[T int8 | uint32 | float32](b []byte) []T {
 // prefetchedBytes is how much of an item is prefetched. The processor's own prefetcher loads the rest.
 const prefetchedBytes = 1 << 10
 
-// itemsOf calls Source.Items and prefetches the items, so that their cache misses overlap.
-func itemsOf(s Source, a Array, at []uint32) [][]byte {
-	items := s.Items(a, at)
+// itemsOf calls Source.Items and prefetches the items.
+func itemsOf(s Source, a Array, at []uint32) [][]byte { return prefetched(s.Items(a, at)) }
+
+// prefetched prefetches some items, so that their cache misses overlap, and returns them.
+func prefetched(items [][]byte) [][]byte {
 	for _, b := range items {
 		prefetch.All(b[:min(len(b), prefetchedBytes)])
 	}
