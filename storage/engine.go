@@ -181,7 +181,7 @@ func (e *Engine) assemble() {
 	e.indexer = indexing.New(e.tables, e.bg, indexing.Options{Partitioner: o.Partitioner, MemtableSpace: o.MemtableSpace, Ready: e.ready.Load})
 	e.reader = reading.New(e.tables, e.indexer, &e.samplers, reading.Options{
 		Partitioner: o.Partitioner, Tombstones: o.Tombstones, Guardrails: o.Guardrails, Log: o.Log, Memory: o.Memory,
-		PurgeLimit: o.Compaction.PurgeLimit, Horizon: o.Compaction.Horizon, Scheduler: o.Scheduler,
+		PurgeLimit: o.Compaction.PurgeLimit, Horizon: o.Compaction.Horizon, Scheduler: o.Scheduler, Cold: e.waits.Cold,
 	})
 	e.transfers = transfer.New(e.root, e.tables, transfer.Host{
 		Apply: e.Apply, SyncLog: e.syncLog, Flush: e.Flush, Bringing: e.bringing, UnlessTruncated: e.unlessTruncated, Steady: e.steady, MemoryBytes: e.MemoryBytes,

@@ -22,6 +22,8 @@ const (
 	tieRows, tieMargin = 32, 2e-6
 	// A restriction that matches less than 1/siftShare of the rows is applied before the rows are scored.
 	siftShare = 12
+	// mostDue is the number of hits that a search takes at most before it reads their rows.
+	mostDue = 16
 )
 
 // hit is a row that an index has ranked. Its score comes from the indexed value, which a later write may have replaced. It may also be just
@@ -53,8 +55,13 @@ type ranking struct {
 	first index.Entry
 }
 
-// rowReader returns a row's live data, or nil if the row does not meet the restrictions of the read.
-type rowReader = func(index.Entry) (*row.Row, error)
+// Rows gives a ranked search access to the table's rows.
+type Rows struct {
+	// Read returns a row's live data, or nil if the row does not meet the restrictions of the read.
+	Read func(index.Entry) (*row.Row, error)
+	// Announce is told of the rows that will be read next.
+	Announce func([]index.Entry)
+}
 
 // rankingIndex returns the index that serves the read's Nearest clause. It returns nil unless every memtable and SSTable has that index.
 func (s *Search) rankingIndex() *Index {
@@ -70,7 +77,7 @@ func (s *Search) rankingIndex() *Index {
 
 // Nearest returns the best rows of the read's ranking, in token order. For a ranking by words, call CountWords first. The result ok is false
 // if the caller has to score all matching rows instead.
-func (s *Search) Nearest(read rowReader) (found []index.Entry, ok bool, err error) {
+func (s *Search) Nearest(rows Rows) (found []index.Entry, ok bool, err error) {
 	x, n := s.rankingIndex(), s.read.Nearest
 	if x == nil || n.Limit == 0 || !s.usable || s.read.After != nil {
 		return nil, false, nil
@@ -81,41 +88,52 @@ func (s *Search) Nearest(read rowReader) (found []index.Entry, ok bool, err erro
 	}
 	if s.use(x); ofVectors {
 		s.siftFirst()
-		return s.bestVectors(k, read)
+		return s.bestVectors(k, rows)
 	}
 	if s.driver != nil && s.driver.weight() <= 4*n.Limit { // reading so few rows costs less than reading the lists of the words
 		return nil, false, nil
 	}
 	s.siftFirst()
-	return s.words.bestTexts(x, read)
+	return s.words.bestTexts(x, rows)
 }
 
 // best takes the best hit of all rankings, reads its row and scores the row's present value, until no hit can beat the rows so far. That
 // misses no row, because a row's present value has a hit in one of the rankings. Each ranking is first asked for "least" hits.
-func (s *Search) best(l *Leaders, rankings []*ranking, least int, read rowReader) (found []index.Entry, ok bool, err error) {
-	seen := map[[2]string]bool{}
-	for {
-		h, more := s.nextHit(rankings, least)
-		if s.err != nil || !more && slices.ContainsFunc(rankings, func(r *ranking) bool { return !r.all }) {
-			return nil, false, s.err
+func (s *Search) best(l *Leaders, rankings []*ranking, least int, rows Rows) (found []index.Entry, ok bool, err error) {
+	seen, due := map[[2]string]bool{}, make([]index.Entry, 0, min(l.wanted, mostDue))
+	for ended := false; !ended; due = due[:0] {
+		// As many rows as the list still lacks must be read anyway, so the disk can fetch them together.
+		for !ended && len(due) < min(max(l.wanted-len(l.list), 1), mostDue) {
+			h, more := s.nextHit(rankings, least)
+			if s.err != nil || !more && slices.ContainsFunc(rankings, func(r *ranking) bool { return !r.all }) {
+				return nil, false, s.err
+			}
+			key := [2]string{string(h.Key), string(h.Clustering)}
+			if ended = !more || l.areSafeFrom(h); !ended && !seen[key] {
+				seen[key], due = true, append(due, h.Entry)
+			}
 		}
-		if !more || l.areSafeFrom(h) {
-			return l.Entries(), true, nil
-		}
-		key := [2]string{string(h.Key), string(h.Clustering)}
-		if seen[key] {
-			continue
-		}
-		seen[key] = true
-		s.read.Notes.Candidates(1)
-		r, err := read(h.Entry)
-		if err = cmp.Or(err, s.paid.Take(2*(len(h.Key)+len(h.Clustering))+128)); err != nil {
+		if err := s.offerRows(l, due, rows); err != nil {
 			return nil, false, err
 		}
+	}
+	return l.Entries(), true, nil
+}
+
+// offerRows reads the rows of some hits, and offers the matching ones to the Leaders.
+func (s *Search) offerRows(l *Leaders, due []index.Entry, rows Rows) error {
+	rows.Announce(due)
+	for _, e := range due {
+		s.read.Notes.Candidates(1)
+		r, err := rows.Read(e)
+		if err = cmp.Or(err, s.paid.Take(2*(len(e.Key)+len(e.Clustering))+128)); err != nil {
+			return err
+		}
 		if r != nil {
-			l.Offer(h.Entry, r)
+			l.Offer(e, r)
 		}
 	}
+	return nil
 }
 
 // Leaders holds the best rows of a ranked search so far, with the best row first.

@@ -83,7 +83,7 @@ func (s *Search) CountWords(step func() error) bool {
 }
 
 // bestTexts implements Search.Nearest for words.
-func (q *wordQuery) bestTexts(x *Index, read rowReader) (found []index.Entry, ok bool, err error) {
+func (q *wordQuery) bestTexts(x *Index, rows Rows) (found []index.Entry, ok bool, err error) {
 	l := TextLeaders(x.Def, q.read)
 	q.wordSearch = newWordSearch(l.weights, q.read.Words().All)
 	defer q.release()
@@ -92,7 +92,7 @@ func (q *wordQuery) bestTexts(x *Index, read rowReader) (found []index.Entry, ok
 		list = append(list, q.rankFile(f, q.parts[i], q.windows[i]))
 	}
 	// The scores of the index are exact, so the hits beyond the wanted ones only replace overwritten texts.
-	return q.best(l, list, l.wanted+l.wanted/4+2, read)
+	return q.best(l, list, l.wanted+l.wanted/4+2, rows)
 }
 
 // unknownPoints puts a text first whose words are not in the index.

@@ -10,7 +10,7 @@ import (
 )
 
 // bestVectors implements Search.Nearest for vectors.
-func (s *Search) bestVectors(k vectorKind, read rowReader) (found []index.Entry, ok bool, err error) {
+func (s *Search) bestVectors(k vectorKind, rows Rows) (found []index.Entry, ok bool, err error) {
 	var current []float32
 	query, metric := vector.AppendFloats(nil, s.read.Nearest.Query), k.newSet().Metric
 	l := &Leaders{table: k.table, wanted: s.read.Nearest.Limit, spare: tieRows, score: func(r *row.Row) (float32, bool) {
@@ -22,7 +22,7 @@ func (s *Search) bestVectors(k vectorKind, read rowReader) (found []index.Entry,
 	}}
 	s.vectors = vectorReaders.Get().(*vectorReader)
 	defer s.vectors.release()
-	return s.best(l, s.rankings(k, query), firstLimit(l.wanted), read)
+	return s.best(l, s.rankings(k, query), firstLimit(l.wanted), rows)
 }
 
 // firstLimit returns how many hits a search for the given number of vectors first takes from each ranking.

@@ -113,6 +113,12 @@ func (b *blocks) ReadAt(p []byte, off int64) (n int, err error) {
 	return n, err
 }
 
+// WillRead implements vfs.File.
+func (b *blocks) WillRead(off, n int64) {
+	first, count := b.layout.span(off, int(n))
+	b.File.WillRead(b.layout.offset(first), count<<b.layout)
+}
+
 // readSome reads as much of p as one system call brings.
 func (b *blocks) readSome(p []byte, off int64) (n int, err error) {
 	l := b.layout

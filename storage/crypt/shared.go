@@ -160,6 +160,9 @@ func (s *shared) Truncate(size int64) error {
 	return s.plain.Truncate(size)
 }
 
+// WillRead implements vfs.File. Only the reads of SSTables are announced, so it does nothing.
+func (*shared) WillRead(int64, int64) {}
+
 // Reserve implements vfs.File.
 func (s *shared) Reserve(size int64) error {
 	s.mu.Lock()

@@ -97,7 +97,7 @@ func (a *attachedRead) find(sources attached.Sources) (row.Iterator, error) {
 	rd, r := a.reader, a.read
 	defer a.noteDamage(sources)
 	if r.Nearest != nil {
-		found, ok, err := a.search.Nearest(a.matching)
+		found, ok, err := a.search.Nearest(attached.Rows{Read: a.matching, Announce: a.announce})
 		switch a.closeNear(); {
 		case errors.Is(err, attached.ErrUnusable), errors.Is(err, attached.ErrDropped):
 			return nil, nil
@@ -171,6 +171,8 @@ func (a *attachedRead) matching(e index.Entry) (*row.Row, error) {
 	}
 	return nil, a.near.Err()
 }
+
+func (a *attachedRead) announce(due []index.Entry) { a.reader.announceEntries(a.read, a.store, due) }
 
 func (a *attachedRead) closeNear() {
 	if a.near != nil {

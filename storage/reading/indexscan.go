@@ -34,9 +34,10 @@ type indexScan struct {
 	classic *classicRead
 	span    request.KeyRange
 
-	entries []index.Entry
-	i       int
-	done    bool // there are no more pages
+	entries   []index.Entry
+	i         int
+	announced int  // the index of the first entry that the disk has not been told of
+	done      bool // there are no more pages
 
 	// These fields describe the current partition. If the index finds single rows, the iterator s.part covers only some of the partition's
 	// rows at a time.
@@ -81,7 +82,7 @@ func (s *indexScan) peek() *index.Entry {
 	if s.i == len(s.entries) && !s.done {
 		var err error
 		s.entries, err = s.from.page(s.entries[:0])
-		s.i, s.done, s.err = 0, len(s.entries) == 0, cmp.Or(s.err, err)
+		s.i, s.announced, s.done, s.err = 0, 0, len(s.entries) == 0, cmp.Or(s.err, err)
 	}
 	if s.i == len(s.entries) || s.Err() != nil {
 		return nil
@@ -102,6 +103,9 @@ func (s *indexScan) NextPartition() bool {
 		case s.read.Skips(e.Token, e.Key):
 			s.i++
 			continue
+		}
+		if _, ranked := s.from.(*nearest); s.i >= s.announced && !ranked { // a ranked search has just read its rows
+			s.announced = s.i + s.reader.announceEntries(s.read, s.store, s.entries[s.i:])
 		}
 		if s.tok, s.key = e.Token, e.Key; s.openNext() {
 			// Copy the static row, because it must outlive the iterator s.part.

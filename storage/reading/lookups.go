@@ -24,6 +24,7 @@ type lookups struct {
 	// may have the current key.
 	all, state *table.State
 	next       int
+	announced  int // the index of the first key that the disk has not been told of
 	passed     bool
 	whole      bool // also return what tombstones hide from clients, for other replicas
 	*finders
@@ -68,6 +69,9 @@ func (s *lookups) Next() *row.Partition {
 				continue
 			}
 			slices = s.behind(after.Clustering)
+		}
+		if at := s.next - 1; at >= s.announced && s.next < len(s.read.Keys) {
+			s.announced = at + s.announceKeys(s.read.Keys[at:])
 		}
 		if p := s.lookup(s.reader.opts.Partitioner.Token(key), key, slices); p != nil {
 			return p

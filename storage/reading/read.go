@@ -29,6 +29,8 @@ type Options struct {
 	Tombstones  TombstoneLimits
 	Guardrails  *guardrail.Rails // nil checks nothing
 	Log         *slog.Logger
+	// Cold reports whether reads have lately waited for the disk.
+	Cold func() bool
 	// Memory, PurgeLimit and Horizon are used only by the method Reader.Answer. Memory is the pool to which its reads are charged, and nil
 	// means no limit. PurgeLimit restricts which tombstones are purged from an answer. Horizon, unless nil, returns the latest time that
 	// may be used to decide what is purged.

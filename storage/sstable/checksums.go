@@ -311,6 +311,7 @@ func (f *checkedFile) ReadAt(p []byte, off int64) (int, error) {
 type lostFile struct{ vfs.File }
 
 func (lostFile) ReadAt([]byte, int64) (int, error) { return 0, io.EOF }
+func (lostFile) WillRead(int64, int64)             {}
 func (lostFile) Close() error                      { return nil }
 
 // openChecked opens Data.db, and makes the Reader check its other files if the SSTable has checksums.

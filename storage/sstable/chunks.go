@@ -202,6 +202,15 @@ func (df *dataFile) extent(i int, held *numberBlock) (off, n int64, err error) {
 	return int64(start), int64(end - start - 4), nil
 }
 
+// storedAt returns the position of the i-th chunk in the file.
+func (df *dataFile) storedAt(i int, held *numberBlock) (int64, error) {
+	if df.info == nil {
+		return int64(i) * df.chunk, nil
+	}
+	at, _, err := df.extent(i, held)
+	return at, err
+}
+
 // storedBytes returns the size in the file of the chunks from "first" to "last". It returns 0 if their offsets are damaged, which the
 // read of the damaged chunk then reports.
 func (df *dataFile) storedBytes(first, last int, held *numberBlock) int64 {

@@ -64,6 +64,14 @@ func (d *DiskWaits) ReadAt(f vfs.File, name string, p []byte, off int64) error {
 	return readFull(f, name, p, off)
 }
 
+// willRead announces a read. That counts against the limit on loads, because the call waits if the disk's queue is full. d may be nil.
+func (d *DiskWaits) willRead(f vfs.File, off, n int64) {
+	if d != nil {
+		defer d.end(d.begin())
+	}
+	f.WillRead(off, n)
+}
+
 // OnStall registers f, which is called when a page load stalls while Cold still returns false. At that moment, requests that were not
 // expected to wait for the disk may be holding up other requests. The receiver may be nil.
 func (d *DiskWaits) OnStall(f func()) {

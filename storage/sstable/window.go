@@ -78,10 +78,7 @@ func (w *window) readBehind(i int64) {
 	if i <= first || i > last {
 		return
 	}
-	at, err := first*p.step, error(nil)
-	if p.data.info != nil {
-		at, _, err = p.data.extent(int(first), &w.chunks)
-	}
+	at, err := p.data.storedAt(int(first), &w.chunks)
 	if w.run.ahead, w.run.buf = p.data.storedBytes(int(first), int(last), &w.chunks), w.run.buf[:0]; err == nil {
 		_, _ = w.run.bytes(at, 0)
 	}

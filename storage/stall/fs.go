@@ -50,6 +50,11 @@ func (f *watchedFile) ReadAt(p []byte, off int64) (int, error) {
 	return f.File.ReadAt(p, off)
 }
 
+func (f *watchedFile) WillRead(off, n int64) {
+	defer f.watch.begin(read).Add(-1)
+	f.File.WillRead(off, n)
+}
+
 func (f *watchedFile) WriteAt(p []byte, off int64) (int, error) {
 	defer f.watch.begin(f.writes).Add(-1)
 	return f.File.WriteAt(p, off)

@@ -203,11 +203,22 @@ func (h *Handle) ReadAt(b []byte, off int64) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	n, err := f.ReadAt(b, off)
+	defer h.endUse()
+	return f.ReadAt(b, off)
+}
+
+// WillRead implements File.
+func (h *Handle) WillRead(off, n int64) {
+	if f, err := h.use(); err == nil {
+		defer h.endUse()
+		f.WillRead(off, n)
+	}
+}
+
+func (h *Handle) endUse() {
 	h.mu.Lock()
 	h.users--
 	h.mu.Unlock()
-	return n, err
 }
 
 // Pin keeps the file open until Close, so that it stays readable after it is renamed, replaced or removed.

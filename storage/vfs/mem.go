@@ -491,6 +491,9 @@ func (f *memFile) Truncate(size int64) error {
 	return nil
 }
 
+// WillRead implements File. There is no disk to tell.
+func (*memFile) WillRead(int64, int64) {}
+
 // Reserve implements File.
 func (f *memFile) Reserve(size int64) error {
 	if err := f.mem.reserve(f.node, size); err != nil {

@@ -106,6 +106,19 @@ func (k pageKey) hash() uint64 {
 
 func (c *Cache) shard(h uint64) *shard { return &c.shards[h>>32&uint64(len(c.shards)-1)] }
 
+// Has reports whether a page is cached. Unlike Page, it counts neither as a request nor as a use of the page.
+func (c *Cache) Has(file uint64, page int64) bool {
+	if c == nil {
+		return false
+	}
+	k := pageKey{file, uint64(page)}
+	h := k.hash()
+	s := c.shard(h)
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.index.find(s.slots, k, uint32(h)) != none
+}
+
 // Page returns a page of a file, or nil if it is not cached.
 func (c *Cache) Page(file uint64, page int64) []byte {
 	if c == nil {
