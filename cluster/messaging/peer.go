@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/cost"
+	"github.com/helenusdb/helenus/internal/workers"
 )
 
 // peer holds the pending calls and the outbound connections to another node.
@@ -132,6 +133,7 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error), sink 
 
 // drain sends the messages that are queued for one connection, until there are no more.
 func (p *peer) drain(lane Lane) {
+	workers.GrowStack()
 	defer p.m.running.Done()
 	l := &p.lanes[lane]
 	for {

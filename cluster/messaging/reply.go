@@ -5,6 +5,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/cost"
+	"github.com/helenusdb/helenus/internal/workers"
 )
 
 // answer completes an admitted request with the handler's result. Duplicate and late answers are dropped.
@@ -125,6 +126,7 @@ func (c *inbound) flush() {
 
 // drain writes replies until there are no more.
 func (c *inbound) drain() {
+	workers.GrowStack()
 	defer c.m.running.Done()
 	// Let other goroutines queue their replies, so that one write sends them all.
 	runtime.Gosched()

@@ -32,6 +32,8 @@ type Strategy struct {
 	Factor int
 	// PerDC is the number of copies in each data center for NetworkTopology.
 	PerDC map[string]int
+	// sum saves each request a walk over PerDC. It is 0 if it has not been computed.
+	sum int
 }
 
 // ParseStrategy parses a replication map in the form in which system_schema shows it. It checks little, because cql/schema has already
@@ -63,7 +65,7 @@ func ParseStrategy(replication map[string]string) (*Strategy, error) {
 				return nil, cql.Configf("%v", err)
 			}
 			if n > 0 {
-				s.PerDC[dc] = n
+				s.PerDC[dc], s.sum = n, s.sum+n
 			}
 		}
 	default:
@@ -78,6 +80,9 @@ func (s *Strategy) Total(t *Topology) int {
 	case Simple:
 		return s.Factor
 	case NetworkTopology:
+		if s.sum > 0 {
+			return s.sum
+		}
 		n := 0
 		for _, f := range s.PerDC {
 			n += f

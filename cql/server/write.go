@@ -4,6 +4,7 @@ import (
 	"runtime"
 
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/workers"
 )
 
 // output returns the buffer for answers of the connection's goroutine.
@@ -140,6 +141,7 @@ func (c *Conn) startFlushLocked() {
 }
 
 func (c *Conn) drainQueue() {
+	workers.GrowStack()
 	for {
 		runtime.Gosched() // let other goroutines add their answers, so that one write sends all of them
 		c.wmu.Lock()

@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"runtime/metrics"
 	"strings"
+	"sync"
 	"time"
 	"unsafe"
 
@@ -40,8 +41,7 @@ func Gather(ctx context.Context) {
 			continue
 		}
 		if metrics.Read(heap); heap[0].Value.Uint64() >= leastHeap {
-			code, _, _, _ := runtime.Caller(0)
-			from, to := mappingOf(code)
+			from, to := code()
 			convert(from, to, effort) // only some file systems allow this
 			from, to = mappingOf(uintptr(unsafe.Pointer(inHeap)))
 			next, wait = convert(max(from, next), to, effort), period
@@ -62,6 +62,12 @@ func processorTime() time.Duration {
 
 // inHeap points into the heap, which the Go runtime grows as one mapping.
 var inHeap = unsafe.SliceData(bytes.Repeat([]byte{1}, 2))
+
+// code returns the bounds of the program's code.
+var code = sync.OnceValues(func() (from, to uintptr) {
+	here, _, _, _ := runtime.Caller(0)
+	return mappingOf(here)
+})
 
 // mappingOf returns the bounds of the mapping that holds an address, or zeros.
 func mappingOf(address uintptr) (from, to uintptr) {
