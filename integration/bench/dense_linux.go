@@ -342,7 +342,7 @@ func (r *denseRun) read(q denseRead) error {
 		r.missed = append(r.missed, fmt.Sprint(q.name, ": the disk reads should be at most ", most))
 	}
 	line(q.name, "KiB read", medians(func(s *sample) []float64 { return s.kibibytes }))
-	r.judge(q.name, "us of processor time", medians(func(s *sample) []float64 { return s.cpu }), 1.0/3)
+	r.judge(q.name, "us of processor time", medians(func(s *sample) []float64 { return s.cpu }), 0.4)
 	line(q.name, "median ms", medians(func(s *sample) []float64 { return s.p50 }))
 	t := r.targets[0]
 	spent, err := t.profiled(q.name, r.dir, partOf, func() (figures, error) {

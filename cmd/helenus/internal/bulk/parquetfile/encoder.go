@@ -26,7 +26,7 @@ type Layout struct {
 }
 
 // Encoder turns rows into segments. A segment is a Parquet file with one row group, and a Joiner makes one file of many. A segment
-// has zeros for its final magic bytes, so that a file which is cut off behind it does not look complete.
+// has zeros for its final magic bytes, so that a file which is cut off after it does not look complete.
 type Encoder struct {
 	Layout
 	out    bytes.Buffer
