@@ -47,7 +47,7 @@ jobs:
       - name: Allow the namespaces in which the manual's commands are tested
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - if: matrix.target == 'instructions'
-        run: sudo apt-get install -y valgrind
+        run: sudo apt-get install -y valgrind strace
       - if: matrix.target == 'platforms'
         run: sudo apt-get update && sudo apt-get install -y wine wine64 binutils-mingw-w64 qemu-user
       - if: matrix.target == 'release-test'

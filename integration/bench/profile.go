@@ -89,7 +89,7 @@ var parts = []part{
 	{"summary and index", []string{"storage/sstable.(*bigIndex)"}},
 	{"indexes and vectors", []string{"storage/attached.", "storage/vector."}},
 	{"key and page cache", []string{"storage/internal/cache."}},
-	{"reading files", []string{"storage/sstable.readFull"}},
+	{"reading files", []string{"storage/sstable.readFull", "storage/sstable.(*DiskWaits).willRead"}},
 	{"checksum, decompression", []string{"storage/sstable.(*dataFile)"}},
 	{"rest of the engine", []string{"storage.", "storage/reading.", "storage/table.", "storage/internal/indexing.", "storage/merge.", "storage/sstable.(*Finder)"}},
 	background,
