@@ -117,7 +117,9 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 			w.closeEvents()
 		}
 	})
-	close(stop)
+	if close(stop); res.fault == nil {
+		application.Wait() // its last operations would otherwise fail when the nodes are killed, and count as errors
+	}
 	if first := w.load.fault.Load(); first != nil {
 		res.fault = first
 	}
