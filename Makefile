@@ -295,22 +295,28 @@ neon: ## compare the vector distances in arm64's NEON instructions with those in
 	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
 
 ##@ Benchmarks
-.PHONY: bench bench-paired bench-overview bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense instructions bench-serial bench-feed bench-storage bench-values bench-copy bench-bulk bench-migrate restart wide
+.PHONY: guided bench bench-paired bench-overview bench-sizes bench-shapes bench-ring bench-far bench-sick bench-neighbours bench-transactions bench-grow bench-index bench-dense instructions bench-serial bench-feed bench-storage bench-values bench-copy bench-bulk bench-migrate restart wide
+
+DENSE := -dense 30 -memory 128 -seconds 3 -warmup 30
+
+guided: ## build bin/helenus-guided, which the compiler optimizes by a profile as it does a release (takes minutes)
+	CGO_ENABLED=0 $(GO) build -trimpath -pgo packaging/release.pgo -o $(BIN)-guided ./cmd/helenus
 
 bench: build ## Helenus, Cassandra and a server that stores nothing in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
-bench-overview: build ## measure anew what the chart of docs/performance.md shows, and draw it (needs Linux, FUSE with fusermount, Java and Maven)
-	cd integration && $(GO) run ./bench -seconds 3 -warmup 75 -only write-gocql,read-gocql,mixed-gocql $(CURDIR)/$(BIN) > ../bin/memory.txt
-	cd integration && $(GO) run ./bench -memory 128 -dense 8 -only point,slice,in,term -seconds 2 -warmup 30 $(CURDIR)/$(BIN) > ../bin/disk.txt
-	mv bin/memory.txt integration/bench/results
-	grep -E 'memory|Cassandra|(disk reads|KiB read) ' bin/disk.txt > integration/bench/results/disk.txt
+bench-overview: guided ## measure anew what the chart of docs/performance.md shows, and draw it (half an hour; needs Linux, FUSE with fusermount, Java and Maven)
+	cd integration && $(GO) run ./bench -seconds 3 -warmup 75 -only write-gocql,read-gocql,mixed-gocql $(CURDIR)/$(BIN)-guided > ../bin/memory.txt
+	cd integration && $(GO) run ./bench $(DENSE) -only point,slice,in,term,vector $(CURDIR)/$(BIN)-guided > ../bin/disk.txt
+	mv bin/memory.txt bin/disk.txt integration/bench/results
 	cd integration && $(GO) run ./bench/chart
 
-bench-paired: .cache/helenus-ba541cb4 ## a profile-guided build beside 0.2.0 in paired rounds, on one node and on three
-	CGO_ENABLED=0 $(GO) build -trimpath -pgo packaging/release.pgo -o $(BIN)-guided ./cmd/helenus
+bench-paired: guided .cache/helenus-ba541cb4 ## this version beside 0.2.0 in paired rounds, on one node and on three
 	cd integration && for ring in false true; do \
-		$(GO) run ./bench -paired $(CURDIR)/$< -ring=$$ring -rounds 11 -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)-guided || exit; done
+		$(GO) run ./bench -paired $(CURDIR)/.cache/helenus-ba541cb4 -ring=$$ring -rounds 11 -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)-guided || exit; done
+
+bench-sizes: guided ## reads and writes in a table that fits the node's cache and in one that does not, beside a compaction
+	cd integration && $(GO) run ./bench -sizes 1e5,1e7 -memory 512 -value 8 -seconds 2 $(BENCHFLAGS) $(CURDIR)/$(BIN)-guided
 
 bench-shapes: build ## over 30 shapes of work beside Cassandra in one run, each also at ten times its size (BENCHFLAGS='-only slice,view' for some)
 	cd integration && $(GO) run ./bench -shapes -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)
@@ -339,8 +345,8 @@ bench-grow: build .cache/helenus-ba541cb4 ## doubling a ring beside 0.2.0, addin
 bench-index: build ## indexes and ranked searches beside Cassandra, faiss and Lucene in one run, as ratios (needs Python 3, Java and Maven)
 	cd integration && ./bench/index.sh $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
-bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra (25 minutes; needs Linux, and FUSE with fusermount)
-	cd integration && $(GO) run ./bench -dense 30 -memory 128 -seconds 3 -warmup 30 $(BENCHFLAGS) $(CURDIR)/$(BIN)
+bench-dense: guided ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra (half an hour; needs Linux, and FUSE with fusermount)
+	cd integration && $(GO) run ./bench $(DENSE) $(BENCHFLAGS) $(CURDIR)/$(BIN)-guided
 
 instructions: build ## the instructions and system calls of a write, two reads and two searches, held to their budget (needs valgrind and strace on amd64)
 	cd integration && $(GO) run ./bench -instructions $(BENCHFLAGS) $(CURDIR)/$(BIN)

@@ -91,6 +91,7 @@ func onDisk(o *output) run {
 	r := run{cost: "Disk reads", title: fmt.Sprintf("Data on a slow disk, %.0f times the memory limit of Helenus", o.number("data, times memory_limit", 0))}
 	for _, query := range []struct{ name, label string }{
 		{"point", "read one row"}, {"slice", "read a slice of 20 rows"}, {"in", "read 10 keys with IN"}, {"term", "find 20 rows by an index"},
+		{"vector", "find 10 nearest vectors"},
 	} {
 		r.charted = append(r.charted, figure(query.label, "", query.name+", disk reads"))
 	}
