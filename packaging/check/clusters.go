@@ -54,6 +54,11 @@ func (k *cluster) replay(e *engine) error {
 		if err == nil && round == 0 && k.password != "" {
 			err = k.keepsLogins(e)
 		}
+		if err != nil {
+			for _, c := range e.running {
+				err = fmt.Errorf("%w\n%s", err, c.logs())
+			}
+		}
 		if err := errors.Join(err, e.stopAll()); err != nil {
 			return err
 		}
@@ -139,7 +144,9 @@ func composeFile(password string) func(*engine) error {
 
 // keepsLogins stops each node in turn, and logs in at another one. Only one node of three would have the role without more replicas.
 func (k *cluster) keepsLogins(e *engine) error {
-	if err := errors.Join(driver{}.refused(), e.running[0].await("'3'", k.cqlsh("DESCRIBE ONLY KEYSPACE system_auth")...)); err != nil {
+	// DESCRIBE shows three replicas before they have copied the roles, so only the checkup tells when a node may stop.
+	copied := e.running[0].await("The roles have enough replicas", "sh", "-c", "nodetool -u cassandra -pw "+k.password+" checkup | grep roles")
+	if err := errors.Join(copied, driver{}.refused()); err != nil {
 		return err
 	}
 	for range k.hosts {

@@ -33,14 +33,15 @@ func newUser(dir string) (*user, error) {
 	if err := command("git", "clone", "--quiet", "--bare", repository, clone); err != nil {
 		return nil, err
 	}
-	modules, err := exec.Command("go", "env", "GOMODCACHE").Output()
+	settings, err := exec.Command("go", "env", "GOMODCACHE", "GOPROXY").Output()
 	if err != nil {
 		return nil, err
 	}
+	modules, proxy, _ := strings.Cut(strings.TrimSpace(string(settings)), "\n")
 	return &user{dir: dir, head: head, env: append(os.Environ(),
 		"GOBIN="+dir, "GOFLAGS=-mod=mod -modcacherw -trimpath", "CGO_ENABLED=0", "GOWORK=off",
-		// The other modules come from those that the checkout was built with.
-		"GOMODCACHE="+filepath.Join(dir, "modules"), "GOPROXY=file://"+filepath.Join(strings.TrimSpace(string(modules)), "cache", "download"),
+		// The other modules come from those that the checkout was built with. A new module needs a few more, which the proxy has.
+		"GOMODCACHE="+filepath.Join(dir, "modules"), "GOPROXY=file://"+filepath.Join(modules, "cache", "download")+","+proxy,
 		"GOPRIVATE="+module, "GONOSUMDB=*", "GOSUMDB=off",
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+clone+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+module)}, nil
 }
