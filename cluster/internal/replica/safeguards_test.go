@@ -12,6 +12,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -20,9 +22,14 @@ import (
 
 // withThree runs a scene on three replicas, whose roles depend on the seed.
 func withThree(t *testing.T, scene func(r *testRing, a, b, c *node)) {
+	withThreeOf(t, testTable(1, types.TInt), scene)
+}
+
+// withThreeOf is withThree with another table of registers. Running nodes read the table's options, so a scene must not change them.
+func withThreeOf(t *testing.T, table *schema.Table, scene func(r *testRing, a, b, c *node)) {
 	many(t, 3, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRing(t, seed, 3, 3)
+			r := newRingOf(t, seed, 3, 3, table)
 			defer r.close()
 			order := r.world.Rand().Perm(3)
 			scene(r, r.nodes[order[0]], r.nodes[order[1]], r.nodes[order[2]])
@@ -75,10 +82,12 @@ func TestStoredWritesAfterTruncation(t *testing.T) {
 
 // TestStoredWritesAfterPurge deletes a row and purges its tombstone. Neither a logged batch nor a Paxos commit may bring the row back.
 func TestStoredWritesAfterPurge(t *testing.T) {
+	table := testTable(1, types.TInt)
+	table.Options.GCGraceSeconds = 60
 	// A batch expires by its age alone after an hour, and Paxos state is kept longer than that.
 	for _, wait := range []time.Duration{10 * time.Minute, tableevents.PaxosKept + time.Minute} {
-		withThree(t, func(r *testRing, a, b, absent *node) {
-			r.hintless, r.table.Options.GCGraceSeconds = true, 60
+		withThreeOf(t, table, func(r *testRing, a, b, absent *node) {
+			r.hintless = true
 			if r.world.Partition(absent.host); wait > tableevents.PaxosKept {
 				a.expectEmpty(0)
 			}
