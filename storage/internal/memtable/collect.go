@@ -8,6 +8,9 @@ import (
 // collectMin is the minimum amount of garbage, in bytes, that makes a shard compact its arena.
 const collectMin = 1 << 20
 
+// rowsAhead is the number of a partition's rows that are prefetched ahead of the row that is being copied.
+const rowsAhead = 4
+
 // collect copies the shard's live data to a new arena, and merges the versions of each row. Readers that have old addresses keep using the
 // old arena, which Go's garbage collector frees when they are done. Requests for the shard wait during the copy. To be quick, collect
 // keeps the trees and copies the partitions in the order in which they lie in memory.
@@ -25,15 +28,14 @@ func (s *shard) collect(l *row.Layout) {
 		}
 		numbers = numbers[:0]
 	}
-	for pos := s.pool.First(&s.index); pos.Valid(); pos = s.pool.Next(pos) {
-		e := s.pool.Entry(pos)
-		e.Mark = uint32(s.part(e.Ref).key)
-	}
 }
 
 func (s *shard) movePartition(l *row.Layout, old slab.Chunks, p *partition) {
 	v := s.view(p, old)
-	p.key = s.putKey(readKey(old, p.key))
+	if p.longKey != 0 {
+		tok, key := p.key(old)
+		s.putKey(p, tok, key)
+	}
 	if p.static != 0 {
 		p.static, p.statics = s.moveVersion(l, v, p.static, true), 1
 	}
@@ -41,7 +43,11 @@ func (s *shard) movePartition(l *row.Layout, old slab.Chunks, p *partition) {
 		p.del = 0
 		s.putDeletion(p, v.del)
 	}
-	for pos := s.pool.First(&p.rows); pos.Valid(); pos = s.pool.Next(pos) {
+	ahead, lead := s.pool.First(&p.rows), 0
+	for pos := ahead; pos.Valid(); pos, lead = s.pool.Next(pos), lead-1 {
+		for ; lead < rowsAhead && ahead.Valid(); ahead, lead = s.pool.Next(ahead), lead+1 {
+			old.Prefetch(slab.Ref(s.pool.Entry(ahead).Ref))
+		}
 		e := s.pool.Entry(pos)
 		e.Ref, e.Mark = uint32(s.moveVersion(l, v, slab.Ref(e.Ref), false)), 1
 	}

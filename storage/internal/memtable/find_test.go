@@ -20,7 +20,7 @@ func TestSharedPrefixes(t *testing.T) {
 			if s.find(tok, key) != want[n] {
 				t.Fatalf("%d prefixes: wrong partition for key %d", prefixes, n)
 			}
-			if want[n] = s.partition(tok, key); s.index.Len() != len(want) {
+			if want[n], _ = s.partition(tok, key); s.index.Len() != len(want) {
 				t.Fatalf("%d prefixes: %d partitions after key %d, want %d", prefixes, s.index.Len(), n, len(want))
 			}
 		}

@@ -169,7 +169,7 @@ func (it *Iterator) resumeIn(key []byte) [][]byte {
 // loadLocked makes p the current partition, and collects the addresses of its first page of rows.
 func (it *Iterator) loadLocked(s *shard, p *partition, resume [][]byte) {
 	it.shard = s
-	it.tok, it.key = readKey(s.arena.Chunks(), p.key)
+	it.tok, it.key = p.key(s.arena.Chunks())
 	it.behind, it.slice = resume, 0
 	it.limit = firstRows
 	it.pageLocked(p)
@@ -244,6 +244,9 @@ func (it *Iterator) noteLocked(p *partition, pos slab.Pos, until row.Cut, direct
 		if len(it.refs) == it.limit {
 			return false
 		}
+		if len(it.refs) < firstRows {
+			it.chunks.Prefetch(slab.Ref(e.Ref))
+		}
 		if it.refs = append(it.refs, slab.Ref(e.Ref)); direction > 0 {
 			pos = pool.Next(pos)
 		} else {
@@ -270,8 +273,15 @@ func (it *Iterator) seekLocked(p *partition, c row.Cut) slab.Pos {
 	return pos
 }
 
-// compareLocked compares the row at the address ref with the position c.
+// compareLocked compares the row at the address ref with the position c. The caller has already found that their clustering prefixes are
+// equal.
 func (it *Iterator) compareLocked(c row.Cut, ref uint32) int {
+	if prefixDecides(it.layout.Table, c.Values) {
+		if c.After {
+			return -1
+		}
+		return 1
+	}
 	it.encoded.B = versionData(it.chunks.At(slab.Ref(ref)))
 	return c.CompareEncodedRow(it.layout.Table, &it.encoded)
 }

@@ -53,7 +53,7 @@ func (it *Iterator) nextInRange() bool {
 	pg.i++
 	var resume [][]byte
 	if !it.passed {
-		_, key := readKey(s.arena.Chunks(), p.key)
+		key, _ := p.keyAndRest(s.arena.Chunks())
 		resume = it.resumeIn(key)
 	}
 	it.loadLocked(s, p, resume)
@@ -111,18 +111,20 @@ func (it *Iterator) partsLocked(s *shard, limit int) {
 }
 
 // touchLocked loads the start of the given partitions into the processor's cache, by reading one byte from each cache line. Partitions lie
-// in memory in the order in which they were written, not in token order. Reading them one by one would cost four cache misses for each
+// in memory in the order in which they were written, not in token order. Reading them one by one would cost three or four cache misses for each
 // partition. touchLocked lets the misses of many partitions overlap. Its result only prevents the compiler from removing the reads.
 //
 //go:noinline
 func (s *shard) touchLocked(arena slab.Chunks, numbers []uint32) (sum byte) {
 	for _, n := range numbers {
-		sum += byte(s.part(n).key)
+		sum += s.part(n).shortLength
 	}
 	var rows [maxParts]slab.Ref
 	for i, n := range numbers {
 		p := s.part(n)
-		sum += arena.At(p.key)[0]
+		if p.longKey != 0 {
+			sum += arena.At(p.longKey)[0]
+		}
 		if p.rows.Len() > 0 {
 			rows[i] = slab.Ref(s.pool.Entry(s.pool.First(&p.rows)).Ref)
 		}
@@ -144,7 +146,7 @@ const touchBytes = 256
 // compareBound compares partition number n with the start or end bound of a range. The caller has already found that their token prefixes
 // are equal. An inclusive start sorts before the partition that it names, and an inclusive end sorts after that partition.
 func (s *shard) compareBound(n uint32, b request.KeyBound, end bool) int {
-	tok, key := readKey(s.arena.Chunks(), s.part(n).key)
+	tok, key := s.part(n).key(s.arena.Chunks())
 	c := tok.Compare(token.Token{Prefix: tok.Prefix, Rest: b.Token.Rest})
 	if c == 0 && b.Key != nil {
 		c = bytes.Compare(key, b.Key)

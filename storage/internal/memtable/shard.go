@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/helenusdb/helenus/cql/token"
@@ -13,23 +12,19 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-const (
-	// maxChain is the number of versions of a row that are kept before they are merged.
-	maxChain = 4
-	// blockParts is the number of partitions allocated at once.
-	blockParts = 64
-)
+// maxChain is the number of versions of a row that are kept before they are merged.
+const maxChain = 4
 
 // shard holds the partitions of a token range.
 //
-// Its arena holds three kinds of records: partition keys, partition deletions, and versions of rows. A deletion is a timestamp and a local
-// time of 8 bytes each. Deletions are updated in place, while the other records are immutable.
+// Its arena holds three kinds of records: long partition keys, partition deletions, and versions of rows. A deletion is a timestamp and a
+// local time of 8 bytes each. Deletions are updated in place, while the other records are immutable.
 type shard struct {
 	mu    sync.RWMutex // guards the rest
 	arena slab.Arena
 	pool  slab.Pool
-	// index is a tree of the partition numbers, ordered by token and key. The field Mark of each entry holds the address of the
-	// partition's key.
+	// index is a tree of the partition numbers, ordered by token and key. The field Mark of each entry holds the address of the root
+	// of the partition's rows, so that a lookup can load the partition and that root at the same time. It serves only for that prefetch.
 	index slab.Tree
 	parts [][]partition // in blocks of blockParts
 	count uint32        // number of partitions
@@ -51,107 +46,8 @@ type shard struct {
 	buf    []byte
 }
 
-// partition holds the addresses of a partition's key, deletions and rows. It contains no Go pointers, so the garbage collector need not
-// scan it.
-type partition struct {
-	key     slab.Ref
-	static  slab.Ref // newest version of the static row
-	statics uint32   // versions of the static row since their last merge
-	del     slab.Ref // deletion
-	ranges  uint32   // index in shard.ranges, plus one
-	// This tree holds the address of each row's newest version. The field Mark of an entry counts the row's versions since they were last
-	// merged.
-	rows slab.Tree
-	// This is the greatest timestamp that was written to the partition. It is kept per partition, because the clocks of clients disagree
-	// too often for one maximum per shard to be useful.
-	latest int64
-}
-
-const partitionSize = 40
-
 func (s *shard) bytes() int64 {
 	return s.arena.Bytes() + s.pool.Bytes() + int64(len(s.parts))*blockParts*partitionSize + s.rangeBytes
-}
-
-func (s *shard) part(n uint32) *partition { return &s.parts[n/blockParts][n%blockParts] }
-
-// keyHeader is the size of the header of a partition key in the arena. The header holds the token's prefix (8 bytes), the length of the
-// key (4 bytes), and the length of the rest of the token (4 bytes). The key and the rest of the token follow.
-const keyHeader = 16
-
-func (s *shard) putKey(tok token.Token, key []byte) slab.Ref {
-	ref, b := s.arena.Alloc(keyHeader + len(key) + len(tok.Rest))
-	binary.LittleEndian.PutUint64(b, tok.Prefix)
-	binary.LittleEndian.PutUint32(b[8:], uint32(len(key)))
-	binary.LittleEndian.PutUint32(b[12:], uint32(len(tok.Rest)))
-	copy(b[keyHeader:], key)
-	copy(b[keyHeader+len(key):], tok.Rest)
-	return ref
-}
-
-// readKey returns the key and token of a keyRecord. The key shares its memory.
-func readKey(v slab.Chunks, ref slab.Ref) (token.Token, []byte) {
-	b := v.At(ref)
-	tok := token.Token{Prefix: binary.LittleEndian.Uint64(b)}
-	n, r := int(binary.LittleEndian.Uint32(b[8:])), int(binary.LittleEndian.Uint32(b[12:]))
-	if r > 0 {
-		tok.Rest = string(b[keyHeader+n : keyHeader+n+r])
-	}
-	return tok, b[keyHeader : keyHeader+n : keyHeader+n]
-}
-
-// compareKey compares the stored partition key at the address ref with a given token and key. The caller has already found that the token
-// prefixes are equal, so it passes only the rest of the token.
-func (s *shard) compareKey(ref slab.Ref, rest string, key []byte) int {
-	b := s.arena.At(ref)
-	k, r := int(binary.LittleEndian.Uint32(b[8:])), int(binary.LittleEndian.Uint32(b[12:]))
-	if r > 0 || rest != "" {
-		if c := strings.Compare(string(b[keyHeader+k:keyHeader+k+r]), rest); c != 0 {
-			return c
-		}
-	}
-	return bytes.Compare(b[keyHeader:keyHeader+k], key)
-}
-
-// anyKey is a comparison that treats all keys as equal. With it a search goes by the token prefix alone, which partitions seldom share.
-func anyKey(uint32) int { return 0 }
-
-// This method reports whether an entry of the shard's index belongs to the given partition key. Neither the partition nor its key is
-// likely to be in the processor's cache. So the method also reads a field of the partition, which makes the two cache misses overlap.
-func (s *shard) holds(e *slab.Entry, tok token.Token, key []byte) bool {
-	return s.part(e.Ref).key != 0 && s.compareKey(slab.Ref(e.Mark), tok.Rest, key) == 0
-}
-
-// find returns a partition, or nil.
-func (s *shard) find(tok token.Token, key []byte) *partition {
-	pos, found := s.pool.Seek(&s.index, tok.Prefix, anyKey)
-	if found && !s.holds(s.pool.Entry(pos), tok, key) {
-		pos, found = s.pool.Seek(&s.index, tok.Prefix, func(n uint32) int { return s.compareKey(s.part(n).key, tok.Rest, key) })
-	}
-	if !found {
-		return nil
-	}
-	return s.part(s.pool.Entry(pos).Ref)
-}
-
-// partition returns a partition and creates it if necessary.
-func (s *shard) partition(tok token.Token, key []byte) *partition {
-	e, found := s.pool.Insert(&s.index, tok.Prefix, anyKey)
-	if found && !s.holds(e, tok, key) {
-		e, found = s.pool.Insert(&s.index, tok.Prefix, func(n uint32) int { return s.compareKey(s.part(n).key, tok.Rest, key) })
-	}
-	if found {
-		return s.part(e.Ref)
-	}
-	e.Ref = s.count
-	if s.count%blockParts == 0 {
-		s.parts = append(s.parts, make([]partition, blockParts))
-	}
-	s.count++
-	p := s.part(e.Ref)
-	p.key, p.latest = s.putKey(tok, key), row.NoTimestamp
-	e.Mark = uint32(p.key)
-	return p
 }
 
 // This method returns the address of a row's newest version, and the view that is needed to decode the row. The address is 0 if the row
@@ -191,7 +87,8 @@ func (s *shard) compareRow(l *row.Layout, ref uint32, clustering [][]byte) int {
 
 // apply writes a mutation.
 func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
-	p := s.partition(m.Token, m.Key)
+	s.arena.PrefetchFree(versionHeader + len(m.Data))
+	p, indexed := s.partition(m.Token, m.Key)
 	// This variable is an upper bound for the timestamps that the partition had before the current change.
 	earlier := p.latest
 	newest := m.Stats.MinTimestamp > earlier
@@ -219,7 +116,8 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 			}
 			passed = max(passed, prefix)
 		case c.Static:
-			p.static, p.statics = s.putVersion(l, p, p.static, p.statics, c.Encoded, true)
+			ref, length := s.putVersion(l, p, p.static, uint32(p.statics), c.Encoded, true)
+			p.static, p.statics = ref, uint8(length)
 		case c.Range:
 			rt := row.RangeTombstone{Slice: c.Slice, Deletion: c.Deletion}
 			s.putRange(l, p, rt)
@@ -231,6 +129,7 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 		}
 		earlier = p.latest
 	}
+	indexed.Mark = p.rows.Root()
 	if s.garbage > collectMin && s.garbage > s.arena.Bytes()/2 {
 		s.collect(l)
 	}

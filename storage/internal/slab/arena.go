@@ -6,6 +6,8 @@
 // package does no locking; its users, such as memtables and indexes, do.
 package slab
 
+import "github.com/helenusdb/helenus/storage/internal/prefetch"
+
 // Ref is the address of bytes in an Arena: a chunk number and an offset in granules. 0 means none.
 type Ref uint32
 
@@ -19,6 +21,8 @@ const (
 	maxChunks  = 1 << (32 - chunkBits)
 	// An object of at least largeObject bytes gets a chunk of its own, as long as fewer than half of the chunk numbers are in use.
 	largeObject = 128 << 10
+	// prefetchBytes is how much of an object is prefetched. The processor fetches the rest of a larger object by itself, as it is read.
+	prefetchBytes = 160
 )
 
 // Arena allocates bytes and never frees them. They do not move.
@@ -79,6 +83,9 @@ func (a *Arena) grow(n int) {
 	a.open, a.free = int(a.add(chunk)>>chunkBits), chunk[first:]
 }
 
+// PrefetchFree starts to load the memory of the next object of n bytes into the processor's cache.
+func (a *Arena) PrefetchFree(n int) { prefetch.All(a.free[:min(n, prefetchBytes, len(a.free))]) }
+
 // Bytes returns the size of all chunks.
 func (a *Arena) Bytes() int64 { return a.bytes }
 
@@ -92,6 +99,12 @@ type Chunks struct{ chunks [][]byte }
 // At returns the bytes from ref to the end of its chunk.
 func (v Chunks) At(ref Ref) []byte {
 	return v.chunks[ref>>chunkBits][int(ref&(1<<chunkBits-1))*granule:]
+}
+
+// Prefetch starts to load the beginning of an object into the processor's cache.
+func (v Chunks) Prefetch(ref Ref) {
+	b := v.At(ref)
+	prefetch.All(b[:min(len(b), prefetchBytes)])
 }
 
 // At returns the bytes from ref to the end of its chunk.

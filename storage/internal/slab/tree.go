@@ -32,6 +32,9 @@ type Tree struct {
 // Len returns the number of entries.
 func (t *Tree) Len() int { return int(t.count) }
 
+// Root returns the address of the tree's root, for Pool.PrefetchRoot.
+func (t *Tree) Root() uint32 { return t.root }
+
 // A node of the tree is an array of runSize entries, of which the first is a header. In the header, Prefix is the number of entries that
 // follow. Ref is the address of the previous leaf, and Mark is the address of the next leaf. The address 0 means that there is no such
 // leaf.
@@ -105,19 +108,26 @@ func (p *Pool) node(at uint32) (header *Entry, entries []Entry) {
 // fetch prefetches all cache lines of a leaf at once. Otherwise a search would wait for five of them, one after the other.
 func (p *Pool) fetch(leaf uint32) { prefetch.All(p.run(leaf, runSize)) }
 
+// PrefetchRoot starts to load the first entries of a tree's root into the processor's cache. The address may be one that Tree.Root has
+// returned at any earlier time. The pool must not be empty.
+func (p *Pool) PrefetchRoot(root uint32) {
+	b := p.blocks[root>>blockBits][root&(blockSize-1):]
+	prefetch.All(b[:min(len(b), 4)])
+}
+
 // Compare compares the search key with the tree entry that has the given Ref. It is called only if their prefixes are equal, and must not
 // change the tree.
 type Compare func(ref uint32) int
 
 // search returns the index of the first entry that is not below the search key. It also reports whether that entry equals the key.
 func search(entries []Entry, prefix uint64, cmp Compare) (int, bool) {
-	lo, hi := 0, len(entries)
+	lo, hi := countBelow(entries, prefix), len(entries)
+	if lo+1 < hi && entries[lo+1].Prefix > prefix {
+		hi = lo + 1 // as usual, at most one entry has the prefix
+	}
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)
-		e := &entries[mid]
-		if e.Prefix < prefix {
-			lo = mid + 1
-		} else if e.Prefix > prefix {
+		if e := &entries[mid]; e.Prefix > prefix {
 			hi = mid
 		} else if c := cmp(e.Ref); c < 0 {
 			lo = mid + 1
@@ -128,6 +138,17 @@ func search(entries []Entry, prefix uint64, cmp Compare) (int, bool) {
 		}
 	}
 	return lo, false
+}
+
+// countBelow returns the number of entries whose prefix is below the given one. It is a binary search that calculates each step instead of
+// branching, because the processor would guess half of those branches wrongly.
+func countBelow(entries []Entry, prefix uint64) int {
+	at := 0
+	for n := len(entries); n > 0; n /= 2 {
+		_, below := bits.Sub64(entries[at+n/2].Prefix, prefix, 0)
+		at += (n - n/2) & -int(below)
+	}
+	return at
 }
 
 // Pos is a position in a tree: an entry or, if not valid, the end. It becomes invalid when the tree changes.
@@ -241,7 +262,7 @@ func (p *Pool) Prev(pos Pos) Pos {
 
 // Insert returns the entry that equals the search key, and true. Entries are compared by their prefixes, and by the function cmp if the
 // prefixes are equal. If there is no such entry, Insert adds one and returns it with false. The caller must then set the new entry's Ref
-// at once. The pointer is valid until the pool changes.
+// at once. The pointer is valid until the tree changes.
 func (p *Pool) Insert(t *Tree, prefix uint64, cmp Compare) (e *Entry, found bool) {
 	if t.height == 0 {
 		return p.insertFlat(t, prefix, cmp)
