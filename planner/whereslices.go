@@ -12,12 +12,13 @@ import (
 
 // AppendSlices appends the row slices that satisfy the restrictions on clustering columns. The slices are disjoint and in stored order. If
 // every row satisfies the restrictions, nothing is appended and the result "all" is true. If no row can satisfy them, nothing is appended
-// and "all" is false. Source: ClusteringColumnRestrictions.boundsAsClustering, MultiCBuilder.
-func (r *Restrictions) AppendSlices(dst []row.Slice, env *Env) (out []row.Slice, all bool, err error) {
+// and "all" is false. The bounds of the slices may use the memory of "room", which can be nil.
+// Source: ClusteringColumnRestrictions.boundsAsClustering, MultiCBuilder.
+func (r *Restrictions) AppendSlices(dst []row.Slice, room [][]byte, env *Env) (out []row.Slice, all bool, err error) {
 	if len(r.slices) == 0 {
 		return dst, true, nil
 	}
-	prefixes, last, err := r.prefixes(make([][][]byte, 0, 1), env)
+	prefixes, last, err := r.prefixes([][][]byte{room[:0]}, env)
 	if err != nil {
 		return dst, false, err
 	}
@@ -55,19 +56,21 @@ func (r *Restrictions) AppendSlices(dst []row.Slice, env *Env) (out []row.Slice,
 // AppendClusterings appends the clusterings that the restrictions specify, in stored order and without duplicates.
 // The restricted columns must be the first ones, each with an equality or IN.
 func (r *Restrictions) AppendClusterings(dst [][][]byte, env *Env) ([][][]byte, error) {
-	prefixes, _, err := r.prefixes(make([][][]byte, 0, 1), env)
+	prefixes, _, err := r.prefixes([][][]byte{nil}, env)
 	return append(dst, prefixes...), err
 }
 
 // prefixes returns the clustering prefixes that the equality and IN restrictions allow, in stored order. If a range restriction follows
-// those restrictions, it returns that restriction too.
-func (r *Restrictions) prefixes(room [][][]byte, env *Env) (list [][][]byte, last *restriction, err error) {
+// those restrictions, it returns that restriction too. The parameter "list" has one empty prefix, whose capacity is used if it suffices.
+func (r *Restrictions) prefixes(list [][][]byte, env *Env) (_ [][][]byte, last *restriction, err error) {
 	if env.Guard.On(guardrail.CartesianProduct) && r.FullClustering() && r.ClusteringIN() {
 		if err := guardProduct(r.slices, "clustering key", env); err != nil {
 			return nil, nil, err
 		}
 	}
-	list = append(room, make([][]byte, 0, len(r.Table.Clustering)))
+	if n := len(r.Table.Clustering); cap(list[0]) < n {
+		list[0] = make([][]byte, 0, n)
+	}
 	for _, x := range r.slices {
 		switch {
 		case x.kind == isSlice:

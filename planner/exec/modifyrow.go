@@ -47,7 +47,7 @@ func (st *writeState) target(t *target) error {
 		if err := p.Where.CheckBounds(st.env); err != nil {
 			return err
 		}
-		list, all, err := p.Where.AppendSlices(nil, st.env)
+		list, all, err := p.Where.AppendSlices(nil, nil, st.env)
 		if err != nil {
 			return err
 		}

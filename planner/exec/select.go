@@ -41,6 +41,8 @@ type selecting struct {
 	slices    []row.Slice
 	filters   []request.Filter
 	spans     []row.Span
+	// clustering is room for the bounds of a slice, so that the read of one row allocates nothing.
+	clustering [2][]byte
 	// ownFilters are the filters that the coordinator applies itself, to the rows that the replicas return.
 	ownFilters []request.Filter
 
@@ -301,7 +303,7 @@ func (s *selecting) prepareRead() (some bool, err error) {
 		}
 	}
 	var all bool
-	if s.slices, all, err = w.AppendSlices(s.slices[:0], s.env); err != nil {
+	if s.slices, all, err = w.AppendSlices(s.slices[:0], s.clustering[:], s.env); err != nil {
 		return false, err
 	}
 	if some = all || len(s.slices) > 0; !some && !(w.FullClustering() && s.readsStatics()) {

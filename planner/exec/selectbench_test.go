@@ -82,7 +82,7 @@ var selectBenches = []struct {
 	allocs     float64 // maximum
 }{
 	{"Key", "SELECT k, v FROM kv WHERE k = ?", 1, 0},
-	{"Row", "SELECT a, b, d FROM t WHERE k = ? AND c = ?", 1, 2},
+	{"Row", "SELECT a, b, d FROM t WHERE k = ? AND c = ?", 1, 0},
 	{"Slice", "SELECT c, a, b, d FROM t WHERE k = ? AND c > ?", 100, 5},
 	{"List", "SELECT c, l FROM t WHERE k = ?", 100, 0},
 	{"Count", "SELECT count(*) FROM t WHERE k = ?", 100, 4},
