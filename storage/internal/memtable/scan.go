@@ -111,8 +111,9 @@ func (it *Iterator) partsLocked(s *shard, limit int) {
 }
 
 // touchLocked loads the start of the given partitions into the processor's cache, by reading one byte from each cache line. Partitions lie
-// in memory in the order in which they were written, not in token order. Reading them one by one would cost three or four cache misses for each
-// partition. touchLocked lets the misses of many partitions overlap. Its result only prevents the compiler from removing the reads.
+// in memory in the order in which they were written, not in token order. Reading them one by one would cost three or four cache misses
+// for each partition. touchLocked lets the misses of many partitions overlap. Its result only prevents the compiler from removing the
+// reads.
 //
 //go:noinline
 func (s *shard) touchLocked(arena slab.Chunks, numbers []uint32) (sum byte) {
