@@ -45,7 +45,7 @@ func main() {
 	flag.StringVar(&c.programs.current, "program", "", "the program under test, built with the tag faults; by default it is built now")
 	flag.StringVar(&c.programs.old, "old", "", "the program of an older version; without it no step changes versions")
 	flag.StringVar(&c.dir, "dir", "", "where the nodes keep their files; a file system in memory is fastest")
-	flag.IntVar(&c.jobs, "jobs", 8*runtime.NumCPU(), "how many weeks run at once; too many slow each other down")
+	flag.IntVar(&c.jobs, "jobs", 4*runtime.NumCPU(), "how many weeks run at once; too many slow each other down")
 	flag.DurationVar(&c.shrinkFor, "shrink", 10*time.Minute, "how long to look for a shorter sequence of the first failure")
 	flag.BoolVar(&c.events, "events", false, "compare the injected faults with the events in the nodes' histories")
 	flag.BoolVar(&c.failFast, "failfast", false, "break off all weeks after a failure")
