@@ -170,7 +170,12 @@ func asNobody(t *testing.T, cmd *exec.Cmd, dir string) {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(open) })
 	cmd.Path, cmd.Dir = filepath.Join(open, "helenus"), open
-	if err := os.WriteFile(cmd.Path, self, 0o755); err != nil {
+	// A process that another test starts now would inherit the open file for a moment, and Linux refuses to run a file that is open for
+	// writing. The lock delays such a start until the file is closed.
+	syscall.ForkLock.RLock()
+	err = os.WriteFile(cmd.Path, self, 0o755)
+	syscall.ForkLock.RUnlock()
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range []string{open, dir, filepath.Dir(dir)} {
