@@ -104,8 +104,9 @@ test-module: ## the tests of the main module, up to TIER
 test-smoke: build ## a short test of the real program with a real driver
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(TEST) -count=1 ./smoke
 
+# The tests of the ring take longest, and mostly wait. They start first, so that the other packages use the processor meanwhile.
 test-integration: build ## the real program with drivers, rings and recorded answers of Cassandra
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(TEST) -count=1 ./...
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(TEST) -count=1 ./ring ./...
 
 # Password hashes would take seconds each if the detector watched their cipher.
 test-race: override TIER = 1
