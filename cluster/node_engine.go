@@ -181,6 +181,7 @@ func (n *Node) startWork(stats *storage.Stats) error {
 	if n.opts.Dir != "" {
 		n.disks.reserve.Fill()
 		n.life.Go(n.Tables.ExpireSnapshots)
+		n.life.Go(n.Tables.ExpireRestores)
 		n.life.Go(func() { n.clock.Keep(n.life, n.opts.FS, n.opts.Dir, n.opts.Log) })
 		n.life.Go(func() { n.disks.dropLostSSTables(n.life, n.engine) })
 	}

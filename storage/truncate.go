@@ -61,6 +61,7 @@ func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 	if e.manifest != nil {
 		e.bg.Report(e.runs.NoteTruncation(e.manifest), "record of the last truncation")
 		e.tables.DeleteObsolete() // now, because an operator may restore files with the same names
+		e.bg.Report(e.transfers.DiscardStaged(st), "removal")
 	}
 	return err
 }

@@ -9,22 +9,26 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// These constants name files and folders below a table's folder. The folder staging/<job>/<attempt> holds the received files. A marker
-// file beside that folder records that the files were imported.
+// These constants name files and folders below a table's folder. The folder staging/<job>/<attempt> holds the received files. An empty
+// marker file beside that folder records that the files were imported. The name of another one, which begins with newestMark, holds the
+// newest timestamp in the received files.
 const (
 	stagingDir   = "staging"
 	importedMark = ".imported"
 	noneMark     = ".none"
 	partialMark  = ".partial."
+	newestMark   = "newest."
 )
 
 // Staging collects SSTables for a table, across restarts, and then makes all of them live at once. If they became live
@@ -33,15 +37,19 @@ type Staging struct {
 	service *Service
 	store   *table.Store
 	dir     string
+	// newest is the beginning of the name of the job's newestMark. A mark from before a truncation has another beginning.
+	newest string
 }
 
-// Staging returns the staging area for one attempt of a job. An attempt does not reuse the files of other attempts.
-func (tr *Service) Staging(id schema.UUID, job, attempt string) (*Staging, error) {
+// Staging returns the staging area for one attempt of a job. An attempt is named by the node's token ranges and by the time at which the
+// table was last truncated or dropped. It does not reuse the files of other attempts.
+func (tr *Service) Staging(id schema.UUID, job, ranges string, emptiedAt int64) (*Staging, error) {
+	attempt := fmt.Sprintf("%s_%d", ranges, emptiedAt)
 	st, err := tr.find(id)
 	if err = errors.Join(err, folder.CheckName(job), folder.CheckName(attempt)); err != nil {
 		return nil, err
 	}
-	return &Staging{tr, st, path.Join(st.Dir, stagingDir, job, attempt)}, nil
+	return &Staging{tr, st, path.Join(st.Dir, stagingDir, job, attempt), fmt.Sprintf("%s%d.", newestMark, emptiedAt)}, nil
 }
 
 func (s *Staging) has(name string) bool {
@@ -49,11 +57,37 @@ func (s *Staging) has(name string) bool {
 	return err == nil
 }
 
-// Begun reports whether any attempt of the job has begun.
-func (s *Staging) Begun() bool { return s.has(path.Dir(s.dir)) }
+// Occupied reports whether the table holds data that the job has not brought. The job's rows come by its import, or by a repair from a
+// replica that has imported them earlier. Either way they are no newer than the files that this node has received, unlike the rows that
+// clients write after the job was abandoned.
+func (s *Staging) Occupied() bool {
+	newest, known := newestOf(s.service.root.FS, path.Dir(s.dir), s.newest)
+	if !known { // older versions wrote no newestMark
+		return s.service.holds(s.store.ID) && !s.has(s.dir+importedMark)
+	}
+	return holdsNewer(s.store, newest)
+}
+
+// newestOf returns the greatest timestamp in those marks of a job's folder whose names have the given beginning.
+func newestOf(fsys vfs.FS, job, beginning string) (newest int64, known bool) {
+	newest = row.NoTimestamp
+	names, _ := fsys.List(job) // a job that has not begun has no folder
+	for _, name := range names {
+		if at, err := strconv.ParseInt(name[strings.LastIndex(name, ".")+1:], 10, 64); err == nil && strings.HasPrefix(name, beginning) {
+			newest, known = max(newest, at), true
+		}
+	}
+	return newest, known
+}
+
+func holdsNewer(st *table.Store, timestamp int64) bool {
+	v := st.Acquire()
+	defer v.Release()
+	return v.MaxTimestamp() > timestamp
+}
 
 // Begin begins or continues the attempt. It returns the names of the files received so far, and reports whether the attempt has already
-// imported its files.
+// imported its files. A job calls Begin on all nodes again once they have all files, and before any of them imports.
 func (s *Staging) Begin(ctx context.Context) (files []string, imported bool, err error) {
 	err = s.inTurn(ctx, func() (err error) {
 		files, imported, err = s.begin()
@@ -69,15 +103,36 @@ func (s *Staging) begin() (files []string, imported bool, err error) {
 		return nil, true, nil
 	}
 	if marked || !s.has(s.dir) {
-		if err := vfs.RemoveAll(fsys, job); err != nil {
+		if err := removeAttempts(fsys, job, s.newest); err != nil {
 			return nil, false, err
 		}
+	} else if err := s.noteNewest(); err != nil {
+		return nil, false, err
 	}
 	if err := errors.Join(fsys.MkdirAll(s.dir), fsys.SyncDir(job), fsys.SyncDir(path.Dir(job)), fsys.SyncDir(path.Dir(path.Dir(job)))); err != nil {
 		return nil, false, err
 	}
 	files, err = fsys.List(s.dir)
 	return slices.DeleteFunc(files, func(name string) bool { return strings.Contains(name, partialMark) }), false, err
+}
+
+// noteNewest records the newest timestamp of the SSTables that have arrived.
+func (s *Staging) noteNewest() error {
+	fsys, job := s.service.root.FS, path.Dir(s.dir)
+	found, err := sstable.List(fsys, s.dir)
+	noted, _ := newestOf(fsys, job, s.newest)
+	newest := noted
+	for _, d := range found {
+		// An SSTable that does not open is incomplete or damaged, and none of its rows will become live.
+		if r, err := sstable.Open(fsys, s.dir, d, sstable.OpenOptions{Table: s.store.Schema()}); err == nil {
+			newest = max(newest, r.Statistics().Stats.MaxTimestamp)
+			r.Close()
+		}
+	}
+	if err != nil || newest == noted {
+		return err
+	}
+	return vfs.WriteFile(fsys, path.Join(job, s.newest+strconv.FormatInt(newest, 10)), nil)
 }
 
 // ErrDiscarded says that the files of an attempt are gone.
@@ -150,7 +205,7 @@ func (s *Staging) importAll(ctx context.Context, then func() error) error {
 		return ErrDiscarded
 	}
 	if _, err := s.service.importFolder(ctx, s.store, s.dir, ImportOptions{Copy: true, Again: true}); errors.Is(err, sstable.ErrCorrupt) {
-		return errors.Join(err, vfs.RemoveAll(fsys, s.dir))
+		return errors.Join(err, removeReceived(fsys, s.dir))
 	} else if err != nil {
 		return err
 	}
@@ -164,10 +219,10 @@ func (s *Staging) importAll(ctx context.Context, then func() error) error {
 	if err := errors.Join(vfs.WriteFile(fsys, s.dir+mark, nil), fsys.SyncDir(path.Dir(s.dir))); err != nil {
 		return err
 	}
-	return vfs.RemoveAll(fsys, s.dir)
+	return removeReceived(fsys, s.dir)
 }
 
 // End removes the table's staged files, both those of this job and those of all abandoned jobs.
 func (s *Staging) End(ctx context.Context) error {
-	return s.inTurn(ctx, func() error { return vfs.RemoveAll(s.service.root.FS, path.Dir(path.Dir(s.dir))) })
+	return s.inTurn(ctx, func() error { return s.service.removeJobs(s.store) })
 }

@@ -3,9 +3,9 @@ package tableops
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/format"
@@ -173,7 +174,7 @@ func (ops *Service) restoreStaging(r admin.RestoreTarget) (*schema.Table, *trans
 	if !s.Meta.AtRest() || r.Spans != admin.HashSpans(ops.ownSpans(s.Placements.Of(t.Keyspace))) {
 		return nil, nil, admin.Failed("the replicas of keyspace %s have changed during the restore", t.Keyspace)
 	}
-	area, err := ops.opts.Engine.Transfers().Staging(t.ID, r.Backup, fmt.Sprintf("%s_%d", r.Spans, ops.opts.Events.EmptiedAt(t.ID)))
+	area, err := ops.opts.Engine.Transfers().Staging(t.ID, r.Backup, r.Spans, ops.opts.Events.EmptiedAt(t.ID))
 	if errors.Is(err, storage.ErrUnknownTable) {
 		err = transfer.ErrDiscarded
 	}
@@ -204,7 +205,7 @@ func (ops *Service) Restore(ctx context.Context, r admin.RestoreStep) (state adm
 	}
 	switch r.Step {
 	case admin.RestoreLook:
-		state.Occupied = ops.opts.Engine.Holds(t.ID) && !area.Begun()
+		state.Occupied = area.Occupied()
 	case admin.RestoreBegin:
 		state.Staged, state.Imported, err = area.Begin(ctx)
 	case admin.RestoreImport:
@@ -225,6 +226,19 @@ func (ops *Service) Restore(ctx context.Context, r admin.RestoreStep) (state adm
 		err = admin.Argument("unknown step %q", r.Step)
 	}
 	return state, err
+}
+
+// A restore counts as abandoned when it has sent a table no file for abandonedAfter. The node looks for such restores soon after its
+// start, and then at the interval abandonedEvery.
+const abandonedAfter, abandonedEvery = 7 * 24 * time.Hour, 6 * time.Hour
+
+// ExpireRestores removes the files of abandoned restores until the node ends.
+func (ops *Service) ExpireRestores() {
+	for wait := expireEvery; pulse.Sleep(ops.opts.Life, wait) == nil; wait = abandonedEvery {
+		if err := ops.opts.Engine.Transfers().ExpireStaged(ops.opts.Clock.Earliest().Add(-abandonedAfter), ops.opts.Log); err != nil {
+			ops.opts.Log.Error("Removal of the files of abandoned restores", slog.String("error", err.Error()))
+		}
+	}
 }
 
 // Tally counts this node's rows of a table, and computes their checksum. It includes only the rows that are live at the time "now".
