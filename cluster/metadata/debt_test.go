@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -91,5 +92,17 @@ func TestDebtsDecideNothing(t *testing.T) {
 	}
 	if indebted == 0 {
 		t.Error("no command has made a debt")
+	}
+}
+
+// TestJoinerWithLastCopyIsKept checks that the cluster does not give up a waiting joiner that holds rows which their owners may lack.
+func TestJoinerWithLastCopyIsKept(t *testing.T) {
+	joiner := &ring.Node{ID: schema.UUID{9}}
+	s := &State{Motion: Motion{Entering: []schema.UUID{joiner.ID}}}
+	if !s.Enters(joiner) {
+		t.Error("a waiting joiner without rows cannot be cancelled")
+	}
+	if s.Debts = (Debts{"ks": {{Holder: joiner.ID, Stage: Owed}}}); s.Enters(joiner) {
+		t.Error("the holder of a debt can be cancelled")
 	}
 }

@@ -123,7 +123,7 @@ func (m *Machine) enter(s *search, c *census) {
 	case !full && unknown && (s.rounds < patientRounds || len(old) > 0):
 		m.again(s)
 	case full || unknown:
-		s.command = &Command{ID: randomUUID(m.env.Rand()), Bootstrap: &Bootstrap{Register: m.opts.Self}}
+		s.command = &Command{ID: randomUUID(m.env.Rand()), Bootstrap: &Bootstrap{Register: m.opts.Self, Enters: !m.opts.StayOutside}}
 		m.register(s, c.seed, c.discovery)
 	default:
 		m.register(s, c.seed, c.discovery)

@@ -99,6 +99,9 @@ type Motion struct {
 	Fence   uint64    `json:"fence,omitempty"`
 	Lost    []Lost    `json:"lost,omitempty"`
 	Unclean []Unclean `json:"unclean,omitempty"`
+	// Entering lists the nodes whose join has not ended, whether or not their move is running. It tells them from the nodes that stay
+	// without tokens on purpose (join_ring: false). Older versions do not keep the list, so no command's outcome may depend on it.
+	Entering []schema.UUID `json:"entering,omitempty"`
 	// Placed has an entry for each keyspace whose replication was altered but whose data have not moved yet. The entry is the old
 	// replication, which still determines where the data are.
 	Placed map[string]map[string]string `json:"placed,omitempty"`
@@ -108,6 +111,7 @@ type Motion struct {
 func (m *Motion) clone() Motion {
 	out := *m
 	out.Moves, out.Lost, out.Unclean, out.Placed = slices.Clone(m.Moves), slices.Clone(m.Lost), slices.Clone(m.Unclean), maps.Clone(m.Placed)
+	out.Entering = slices.Clone(m.Entering)
 	for i, x := range m.Moves {
 		out.Moves[i] = new(*x)
 	}
@@ -168,9 +172,24 @@ func (m *Motion) predecessor(node schema.UUID) *Lost {
 func (m *Motion) Replaces(node schema.UUID) bool { return m.predecessor(node) != nil }
 
 // Enters reports whether a node is in the middle of a join that can still be canceled. Replacing a dead node counts as a join.
-func (m *Motion) Enters(n *ring.Node) bool {
-	x := m.MoveOf(n.ID)
-	return len(n.Tokens) == 0 && (x != nil && x.Kind == Joining || x == nil && m.predecessor(n.ID) != nil)
+// So does the wait for a move, unless the node holds rows that their owners may lack.
+func (s *State) Enters(n *ring.Node) bool {
+	if len(n.Tokens) > 0 {
+		return false
+	}
+	if x := s.MoveOf(n.ID); x != nil {
+		return x.Kind == Joining
+	}
+	return s.Replaces(n.ID) || slices.Contains(s.Entering, n.ID) && len(s.Debts.Of(n.ID)) == 0
+}
+
+// setEntering adds a node to m.Entering, or removes it.
+func (m *Motion) setEntering(node schema.UUID, entering bool) {
+	if m.Entering = slices.DeleteFunc(m.Entering, func(id schema.UUID) bool { return id == node }); entering {
+		m.Entering = append(m.Entering, node)
+	} else if len(m.Entering) == 0 {
+		m.Entering = nil
+	}
 }
 
 // UncleanSince returns the epoch in which a node last gave up ranges whose rows it still stores. It returns 0 if the node stores no such

@@ -78,6 +78,8 @@ type Bootstrap struct {
 	Replaces *schema.UUID `json:"replaces,omitempty"`
 	// Unasked is set if the new node replaces the dead one only because it has the same stable name. Older versions ignore it.
 	Unasked *Unasked `json:"unasked,omitempty"`
+	// Enters is set if the new node will ask for tokens by itself. Older versions ignore it.
+	Enters bool `json:"enters,omitempty"`
 }
 
 func (b *Bootstrap) String() string {
@@ -90,6 +92,9 @@ func (b *Bootstrap) String() string {
 func (b *Bootstrap) apply(s *State) error {
 	r := b.Register
 	r.outside = true
+	if b.Enters && s.Node(b.Node.ID) == nil {
+		s.setEntering(b.Node.ID, true)
+	}
 	if b.Replaces == nil || s.Node(b.Node.ID) != nil {
 		return r.apply(s)
 	}
@@ -140,6 +145,7 @@ func (s *State) enter(n *ring.Node, r *Register, together bool) error {
 	if len(n.Tokens) > 0 || r == nil {
 		return refuse("node %v does not wait to enter the ring", n.ID)
 	}
+	s.setEntering(n.ID, true)
 	if l := s.predecessor(n.ID); l != nil {
 		tokens := s.Node(l.Node).Tokens
 		return s.begin(&Move{Kind: Joining, Node: n.ID, Tokens: []TokenChange{{n.ID, nil, tokens}, {l.Node, tokens, nil}}})
@@ -321,7 +327,7 @@ func (s *State) end(m *Move) {
 		s.Placed[m.Keyspace] = m.Replication
 	}
 	for _, c := range m.Tokens {
-		if len(c.After) == 0 {
+		if s.setEntering(c.Node, false); len(c.After) == 0 {
 			s.forget(c.Node)
 		}
 	}
@@ -329,6 +335,7 @@ func (s *State) end(m *Move) {
 
 // forget removes a node from the cluster's list of nodes.
 func (s *State) forget(id schema.UUID) {
+	s.setEntering(id, false)
 	s.Lost = slices.DeleteFunc(s.Lost, func(l Lost) bool { return l.Node == id })
 	s.Unclean = slices.DeleteFunc(s.Unclean, func(u Unclean) bool { return u.Node == id })
 	s.arrange(slices.DeleteFunc(slices.Clone(s.Topology.Nodes()), func(n *ring.Node) bool { return n.ID == id }))

@@ -176,7 +176,7 @@ func (m *Mover) Look() {
 	}
 	m.watchJoiners(s)
 	maps.DeleteFunc(m.polls, func(_ question, p *poll) bool { return !p.used })
-	if m.entry != nil || len(s.Moves)+len(s.Lost) > 0 || s.UncleanSince(m.data.Self) != 0 {
+	if m.entry != nil || len(s.Moves)+len(s.Lost)+len(s.Entering) > 0 || s.UncleanSince(m.data.Self) != 0 {
 		m.stop = m.env.AfterFunc(lookEvery, m.Look)
 	}
 }
