@@ -44,6 +44,9 @@ func (e *Engine) newCompactions() *compaction.Manager {
 	}
 	return compaction.NewManager(compaction.Options{
 		Replacing: func(table schema.UUID, t *compaction.Task, removed []*compaction.Table, added []compaction.Output) func(bool) {
+			if t.Kind == compaction.Cleanup {
+				e.counterIDs.KeepOnly(table, t.Ranges)
+			}
 			return e.arrivals.Replacing(table, t, removed, added)
 		},
 		Scheduler: e.opts.Scheduler, Behind: behind, BacklogLimit: e.throttle.backlogs.limit,

@@ -5,26 +5,27 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/counterid"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// ApplyCounter applies counter mutations on the replica that leads the counter write. It locks the partitions, reads the counter shards of
-// the given host, and adds the increments. It then writes the new shards as one commit log record. It returns the mutations with these
+// ApplyCounter applies counter mutations on the replica that leads the counter write. It locks the partitions, reads this node's counter
+// shards, and adds the increments. It then writes the new shards as one commit log record. It returns the mutations with these
 // shards, and the caller sends them to the other replicas. clockMicros is the current time in microseconds; the clock of a shard never
 // goes back. Other mutations in the batch are applied unchanged.
 //
-// As in Cassandra, an increment continues from the last count that the host wrote, even if the row was deleted since.
+// As in Cassandra, an increment continues from the last count that the node wrote, even if the row was deleted since.
 //
 // Source: org.apache.cassandra.db.CounterMutation.
-func (e *Engine) ApplyCounter(ms []request.Mutation, host schema.UUID, clockMicros int64) (led []request.Mutation, commit Commit, err error) {
+func (e *Engine) ApplyCounter(ms []request.Mutation, clockMicros int64) (led []request.Mutation, commit Commit, err error) {
 	if !e.ready.Load() {
 		return nil, Commit{}, ErrNotReplayed
 	}
 	unlock := e.lockAll(ms)
 	defer unlock()
-	l := leader{host: host, clock: clockMicros}
+	l := leader{clock: clockMicros}
 	out := make([]request.Mutation, len(ms))
 	for i := range ms {
 		out[i] = ms[i]
@@ -36,6 +37,7 @@ func (e *Engine) ApplyCounter(ms []request.Mutation, host schema.UUID, clockMicr
 			return nil, Commit{}, unknownTable(ms[i].Table)
 		}
 		l.state = st.Acquire()
+		l.id = e.counterIDs.Of(st.ID, ms[i].Token)
 		out[i], err = l.lead(&ms[i])
 		l.state.Release()
 		if err != nil {
@@ -45,6 +47,9 @@ func (e *Engine) ApplyCounter(ms []request.Mutation, host schema.UUID, clockMicr
 	commit, err = e.Apply(out)
 	return out, commit, err
 }
+
+// CounterIDs returns the keeper of the ids under which this node leads increments.
+func (e *Engine) CounterIDs() *counterid.Keeper { return e.counterIDs }
 
 // lockAll locks all partitions of a batch.
 func (e *Engine) lockAll(ms []request.Mutation) (unlock func()) {
@@ -58,7 +63,7 @@ func (e *Engine) lockAll(ms []request.Mutation) (unlock func()) {
 // leader does the work of the replica that leads a counter write: it turns increments into counter shards.
 type leader struct {
 	state   *table.State
-	host    schema.UUID
+	id      schema.UUID // the counter id for the mutation that is being led
 	clock   int64
 	builder request.Builder
 	// This map holds the counter shards that earlier rows of the batch have produced. These shards are not in a memtable yet.
@@ -69,9 +74,9 @@ type leader struct {
 	buf   []byte
 }
 
-// counterPlace identifies a counter by its table, partition key, encoded clustering and column. The clustering is "" for a static counter.
+// counterPlace identifies a shard by its counter id, partition key, encoded clustering and column. The clustering is "" for a static counter.
 type counterPlace struct {
-	table           schema.UUID
+	id              schema.UUID
 	key, clustering string
 	column          schema.ColumnID
 }
@@ -95,7 +100,7 @@ func (l *leader) lead(m *request.Mutation) (request.Mutation, error) {
 			continue
 		}
 		in := row.Reader{B: c.Encoded}
-		place := counterPlace{table: m.Table.ID, key: string(m.Key)}
+		place := counterPlace{id: l.id, key: string(m.Key)}
 		if c.Row {
 			r.Clustering = in.Values(nil, len(m.Table.Clustering))
 			place.clustering = string(c.Encoded[:len(c.Encoded)-len(in.B)])
@@ -121,7 +126,7 @@ func (l *leader) lead(m *request.Mutation) (request.Mutation, error) {
 			}
 			place.column = cell.Column
 			s := l.advance(place, int64(binary.BigEndian.Uint64(cell.Value)))
-			l.buf = row.AppendCounter(l.buf[:0], l.host, s.clock, s.count)
+			l.buf = row.AppendCounter(l.buf[:0], l.id, s.clock, s.count)
 			b.Cell(row.Cell{Column: cell.Column, Value: l.buf, Timestamp: cell.Timestamp, Local: row.NoLocal})
 		}
 	}
@@ -174,7 +179,7 @@ func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) err
 	return nil
 }
 
-// This method copies the local host's counter shards from the row r into the map l.there. It skips a shard if the map already has one that
+// This method copies the shards with the leader's id from the row r into the map l.there. It skips a shard if the map already has one that
 // is at least as new. r may be nil.
 func (l *leader) note(r *row.Row) {
 	if r == nil {
@@ -182,7 +187,7 @@ func (l *leader) note(r *row.Row) {
 	}
 	for i := range r.Cells {
 		c := &r.Cells[i]
-		clock, count := row.CounterShard(c.Value, l.host)
+		clock, count := row.CounterShard(c.Value, l.id)
 		if clock > l.there[c.Column].clock {
 			if l.there == nil {
 				l.there = map[schema.ColumnID]counterShard{}

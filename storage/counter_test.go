@@ -4,7 +4,6 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -37,7 +36,7 @@ func TestCounterAfterTwoDeletions(t *testing.T) {
 				case !whole:
 					b.DeleteRow(row.Deletion{Timestamp: at, Local: 1})
 				}
-				_, _, err := e.ApplyCounter([]request.Mutation{b.Mutation()}, schema.UUID{7}, at)
+				_, _, err := e.ApplyCounter([]request.Mutation{b.Mutation()}, at)
 				if flushes>>step&1 == 1 {
 					err = errors.Join(err, e.Flush(t.Context(), table.ID))
 				}
@@ -52,7 +51,7 @@ func TestCounterAfterTwoDeletions(t *testing.T) {
 	}
 }
 
-// TestCounterByKeyAndByScan increments a counter on one host, deletes its partition, and increments it on another. Cassandra leaves
+// TestCounterByKeyAndByScan increments a counter under one id, deletes its partition, and increments it under another. Cassandra leaves
 // that total undefined, but it must not depend on the kind of read.
 func TestCounterByKeyAndByScan(t *testing.T) {
 	table, key := newShape(shapes-1), int32Value(1)
@@ -66,7 +65,8 @@ func TestCounterByKeyAndByScan(t *testing.T) {
 			b.Row([][]byte{key})
 			b.CounterDelta(table.ByName["n"].ID, 7, at)
 		}
-		_, _, err := e.ApplyCounter([]request.Mutation{b.Mutation()}, schema.UUID{1 + step}, at)
+		e.CounterIDs().Forget(table.ID)
+		_, _, err := e.ApplyCounter([]request.Mutation{b.Mutation()}, at)
 		errorsOf(t, errors.Join(err, e.Flush(t.Context(), table.ID)))
 	}
 	rows := readAllOf(t, e, &request.Read{Table: table, Keys: [][]byte{key}, Now: 2}, nil)[0].rows

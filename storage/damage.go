@@ -31,6 +31,7 @@ var wholeRing = []token.Range{{}}
 func (e *Engine) losing(st *table.Store, l Loss) error {
 	e.arrivals.Forget(st.ID)
 	if len(l.Ranges) > 0 {
+		e.counterIDs.Forget(st.ID)
 		announced, err := e.notices.Announce(st.ID, notice.Lost)
 		defer announced()
 		if err != nil {
@@ -51,6 +52,7 @@ func (e *Engine) Discard(ctx context.Context, id schema.UUID, what compaction.Di
 	if err = errors.Join(err, e.Flush(ctx, id)); err != nil {
 		return err
 	}
+	e.counterIDs.Forget(id)
 	defer e.arrivals.Forget(id)
 	return e.compactions.Discard(ctx, id, what, snapshot)
 }

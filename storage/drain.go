@@ -45,6 +45,7 @@ func (e *Engine) Drain(ctx context.Context) error {
 		}
 	}
 	e.bg.Report(e.runs.NoteFlushed(), "record of the drain")
+	e.counterIDs.Stop(e.log.LastSequence())
 	e.saver.SaveAll()
 	e.bg.Report(e.notices.Save(e.log.LastSequence()), "checkpoint of the change feeds")
 	if e.archiver != nil {

@@ -24,6 +24,7 @@ import (
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/counterid"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/internal/background"
@@ -93,6 +94,7 @@ type Engine struct {
 	// lock of the engine.
 	compactions *compaction.Manager
 	arrivals    *arrivals.Tracker
+	counterIDs  *counterid.Keeper
 
 	ready       atomic.Bool   // Replay has finished
 	taking      atomic.Bool   // writes are accepted: from the end of Replay until Drain
@@ -178,6 +180,7 @@ func (e *Engine) assemble() {
 	e.limits = maintenance{opts: o, dir: e.dir, logDir: e.logDir, bg: e.bg, tables: e.tables, log: e.log, cache: e.cache, throttle: &e.throttle}
 	e.notices = newNotices(e)
 	e.arrivals = arrivals.New(e.tables, o.Partitioner, e.compactions)
+	e.counterIDs = counterid.Open(counterid.Options{FS: o.FS, Dir: e.dir, LogDir: e.logDir, Partitioner: o.Partitioner, Log: o.Log, Random: o.Random})
 	e.indexer = indexing.New(e.tables, e.bg, indexing.Options{Partitioner: o.Partitioner, MemtableSpace: o.MemtableSpace, Ready: e.ready.Load})
 	e.reader = reading.New(e.tables, e.indexer, &e.samplers, reading.Options{
 		Partitioner: o.Partitioner, Tombstones: o.Tombstones, Guardrails: o.Guardrails, Log: o.Log, Memory: o.Memory,
@@ -309,7 +312,11 @@ func (e *Engine) Close() error {
 	}
 	var errs []error
 	if e.log != nil {
-		errs = append(errs, e.log.Close())
+		if err := e.log.Close(); err != nil { // a failed log may lose records even without a power cut
+			errs = append(errs, err)
+			e.counterIDs.ForgetAll()
+		}
+		e.counterIDs.Stop(e.log.LastSequence())
 		if !e.dirty() {
 			e.bg.Report(e.runs.NoteFlushed(), "record of the end of the run")
 		}

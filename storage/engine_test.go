@@ -384,7 +384,6 @@ func TestCounters(t *testing.T) {
 	fs := vfs.NewMem()
 	opts := Options{FS: fs, Sync: SyncBatch}
 	e, _ := mustOpen(t, "/d", opts, table)
-	host := schema.UUID{7}
 	clock := int64(1000)
 	var b request.Builder
 	add := func(k int, f func()) request.Mutation {
@@ -406,7 +405,7 @@ func TestCounters(t *testing.T) {
 	lead := func(ms ...request.Mutation) {
 		t.Helper()
 		clock++
-		_, c, err := e.ApplyCounter(ms, host, clock)
+		_, c, err := e.ApplyCounter(ms, clock)
 		if err == nil {
 			err = c.Wait()
 		}
@@ -483,7 +482,7 @@ func TestCounters(t *testing.T) {
 				b.Reset(table, key, token.Murmur3{}.Token(key))
 				b.Row([][]byte{int32Value(1)})
 				b.CounterDelta(table.ByName["n"].ID, 1, clock+1)
-				if _, _, err := e.ApplyCounter([]request.Mutation{b.Mutation()}, host, 5); err != nil {
+				if _, _, err := e.ApplyCounter([]request.Mutation{b.Mutation()}, 5); err != nil {
 					t.Error(err)
 				}
 			}

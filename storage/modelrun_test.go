@@ -153,7 +153,7 @@ func (w *world) count(x *modelled) {
 		return
 	}
 	w.begin()
-	_, c, err := w.e.ApplyCounter(ms, schema.UUID{7}, w.now)
+	_, c, err := w.e.ApplyCounter(ms, w.now)
 	w.wait(c, err)
 	w.done()
 }

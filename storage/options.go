@@ -55,6 +55,8 @@ type Options struct {
 	// InStep makes the commit log prepare new segments during appends, instead of in a background goroutine. Simulations need that to be
 	// deterministic.
 	InStep bool
+	// Random, unless nil, replaces the generator of counter ids, so that a simulation can be repeated.
+	Random func() uint64
 	// MaxMutation is max_mutation_size in bytes. 0 means half a log segment, which is also the maximum.
 	MaxMutation int
 	// MemtableSpace limits the total size of all memtables in bytes. It is the sum of memtable_heap_space and memtable_offheap_space.

@@ -49,12 +49,17 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		if err := checkManifestEnd(e, emptied); err != nil {
 			return stats, err
 		}
-		if err := e.openTables(s, emptied, &stats); err != nil {
+		err = e.openTables(s, emptied, &stats)
+		if e.opts.Restored || e.opts.DiskLost || len(stats.Replaced)+len(stats.Overwritten) > 0 {
+			e.counterIDs.ForgetAll() // also after an error, because the next start may not notice the loss again
+		}
+		if err != nil {
 			return stats, err
 		}
 		if err := e.replayLog(s, &stats); err != nil {
 			return stats, err
 		}
+		e.counterIDs.Start(e.log.LastSequence(), func(id schema.UUID) bool { return e.tables.Get(id) != nil })
 		e.bg.Report(e.runs.NoteTruncation(e.manifest), "record of the last truncation")
 		e.noteSchema(s, nil)
 		e.log.Start()
@@ -116,6 +121,7 @@ func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
 	}
 	stats.Segments, stats.Records, stats.TornBytes = ls.Segments, ls.Records, ls.TornBytes
 	if ls.TornBytes > 0 {
+		e.counterIDs.ForgetAll()
 		e.opts.Log.WarnContext(event.Strikes(event.CommitLog, nil), "The commit log ends in bytes that cannot be read, as a crash or a bad block leaves them. The writes in them are lost here",
 			slog.Int("bytes", ls.TornBytes))
 	}
@@ -229,6 +235,9 @@ func (e *Engine) openLog(stats *Stats) (emptied bool, err error) {
 	default:
 		emptied = gone > 0 || e.before != nil && !e.before.Flushed
 		stats.LogLost = emptied && !e.opts.Restored && (e.before == nil || !e.before.Flushed)
+		if stats.LogLost {
+			e.counterIDs.ForgetAll()
+		}
 		if stats.LogLost && e.opts.LogLost != nil {
 			if err := e.opts.LogLost(); err != nil {
 				return false, err

@@ -55,6 +55,7 @@ func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 			return err
 		}
 	}
+	e.counterIDs.Forget(id) // a snapshot may bring the old shards back
 	if err = e.tables.Empty(list, false); err != nil {
 		err = fmt.Errorf("%w: %w", ErrNotDurable, err)
 	}
@@ -110,6 +111,7 @@ const forgetEvery, maxDropped = 64, 1024
 func (e *Engine) forget(stores ...*table.Store) {
 	e.kick() // the maintenance loop takes the stores off its list
 	for _, st := range stores {
+		e.counterIDs.Forget(st.ID)
 		if e.arrivals.Forget(st.ID); st.OfIndex {
 			e.root.RemoveEmpty(st.Dir)
 		}

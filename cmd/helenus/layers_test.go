@@ -268,13 +268,13 @@ var allowedImports = map[string]string{
 	"parser/ast":      "cql",
 
 	"storage": "cql cql/guardrail cql/schema cql/token storage/archive storage/arrivals storage/cdc storage/commitlog storage/compaction " +
-		"storage/folder storage/format storage/internal/background storage/internal/cache storage/internal/index " +
+		"storage/counterid storage/folder storage/format storage/internal/background storage/internal/cache storage/internal/index " +
 		"storage/internal/indexing storage/internal/materialized storage/internal/memtable storage/manifest storage/merge " +
 		"storage/reading storage/request storage/row storage/sampler storage/savedcache storage/snapshot storage/sstable " +
 		"storage/table storage/transfer storage/vfs storage/notice storage/smallfile",
 	"storage/transfer": "cql/schema cql/token storage/commitlog storage/disks storage/folder storage/internal/background storage/manifest " +
 		"storage/request storage/row storage/sstable storage/table storage/vfs",
-	"storage/offline": "cql/schema cql/types storage/compaction storage/folder storage/format storage/manifest storage/merge storage/row " +
+	"storage/offline": "storage/counterid cql/schema cql/types storage/compaction storage/folder storage/format storage/manifest storage/merge storage/row " +
 		"storage/snapshot storage/sstable storage/table storage/vfs storage/commitlog storage/internal/memtable storage/notice storage/request",
 	"storage/snapshot": "cql/schema cql/token cql/types storage/commitlog storage/compaction storage/folder storage/internal/background " +
 		"storage/internal/memtable storage/manifest storage/merge storage/request storage/row storage/sstable storage/table " +
@@ -285,7 +285,8 @@ var allowedImports = map[string]string{
 	"storage/reading": "cql cql/guardrail internal/latency cql/schema cql/token storage/answer storage/attached storage/compaction " +
 		"storage/internal/index storage/internal/indexing storage/internal/interval storage/internal/rowcache storage/manifest " +
 		"storage/merge storage/request storage/row storage/sampler storage/sstable storage/table internal/redact",
-	"storage/arrivals": "cql/schema cql/token storage/compaction storage/row storage/table storage/vfs storage/smallfile",
+	"storage/counterid": "cql/schema cql/token storage/smallfile storage/vfs",
+	"storage/arrivals":  "cql/schema cql/token storage/compaction storage/row storage/table storage/vfs storage/smallfile",
 	"storage/internal/indexing": "cql/schema cql/token storage/attached storage/compaction storage/internal/background storage/request storage/row " +
 		"storage/sstable storage/table",
 	"storage/internal/tabletest": "cql/schema cql/token cql/types storage/folder storage/internal/background storage/manifest storage/request storage/row " +

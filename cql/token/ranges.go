@@ -55,6 +55,12 @@ func (rs Ranges) Without(others Ranges) (out Ranges) {
 // Within returns the intersection of rs and the given ranges.
 func (rs Ranges) Within(others Ranges) Ranges { return rs.Without(rs.Without(others)) }
 
+// Contains reports whether a token lies in one of the ranges.
+func (rs Ranges) Contains(t Token) bool {
+	i, _ := slices.BinarySearchFunc(rs, t, func(r Range, t Token) int { return r.End.Compare(t) })
+	return i < len(rs) && rs[i].Start.Less(t)
+}
+
 // MarshalText encodes a token of any partitioner for messages between nodes. Tokens that are shown to users are printed with
 // Partitioner.Format instead.
 func (a Token) MarshalText() ([]byte, error) {

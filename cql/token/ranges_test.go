@@ -22,7 +22,8 @@ func TestRangeSets(t *testing.T) {
 			in := func(list []Range, at int64) bool {
 				return slices.ContainsFunc(list, func(r Range) bool { return r.Contains(FromInt64(at)) })
 			}
-			if in(x, i) != in(a, i) || in(x.Without(y), i) != (in(a, i) && !in(b, i)) || in(x.Within(y), i) != (in(a, i) && in(b, i)) {
+			if in(x, i) != in(a, i) || x.Contains(FromInt64(i)) != in(a, i) ||
+				in(x.Without(y), i) != (in(a, i) && !in(b, i)) || in(x.Within(y), i) != (in(a, i) && in(b, i)) {
 				t.Fatalf("token %d of %v and %v", i, a, b)
 			}
 		}

@@ -76,6 +76,7 @@ func (n *node) cutPower(seed uint64) (changed []string) {
 		panic(faultf(wrong, "%v has ended before the power cut (%v): %s", n, err, n.said(3)))
 	}
 	n.destroy()
+	n.machine.Cuts++
 	must(a.Apply())
 	for name, left := range a.Left {
 		if _, name, _ = strings.Cut(name, "/"+n.name+"/"); left == nil {

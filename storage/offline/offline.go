@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"math"
 	"path"
@@ -18,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/counterid"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -159,6 +161,9 @@ func (o *Folder) Scrub(ctx context.Context, w manifest.Written, intact bool) (lo
 		}
 		if err != nil {
 			return nil, err
+		}
+		if lost > 0 {
+			counterid.Open(counterid.Options{FS: o.fs, Dir: o.root.Dir, Log: slog.New(slog.DiscardHandler)}).Forget(o.Table.ID)
 		}
 		return p.Salvage(damaged), nil
 	})

@@ -54,6 +54,11 @@ var (
 		Name: "arrivals.json", Limit: 1 << 30, policy: forget,
 		effect: "The next scheduled repair compares all data.",
 	}
+	// CounterIDs has the ids under which the node leads counter increments.
+	CounterIDs = File{
+		Name: "counter-ids.json", Limit: 1 << 30, seal: alwaysSealed, policy: forget,
+		effect: "The node counts on under [new counter ids](production.md#counters). No count is lost.",
+	}
 	// Clock preserves the node's estimate of the time and its counter across a restart.
 	Clock = File{
 		Name: "node.clock", Limit: 1 << 10, policy: forget,
@@ -91,5 +96,5 @@ var (
 var All = []File{
 	Format, Directories, RestoreMark, Protections, PlainPermit,
 	LostRows, Life, LongestTTLs, SnapshotManifest,
-	Arrivals, Clock, Home, LastBackup, LastSettings, OriginLogin, WaitingSize,
+	Arrivals, CounterIDs, Clock, Home, LastBackup, LastSettings, OriginLogin, WaitingSize,
 }

@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"sort"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -35,6 +36,8 @@ type Mem struct {
 	locks   map[string]bool
 	// capacity limits the total size of all files, in bytes. 0 means no limit.
 	capacity int64
+	// cuts counts the power cuts that have led to this file system.
+	cuts int
 }
 
 // memVolume is the size that Space reports without a capacity.
@@ -96,6 +99,7 @@ func (m *Mem) CrashClone(r *rand.Rand) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	out := NewMem()
+	out.cuts = m.cuts + 1
 	for d := range m.dirs {
 		out.dirs[d] = true
 	}
@@ -124,12 +128,16 @@ func (m *Mem) CrashClone(r *rand.Rand) *Mem {
 	return out
 }
 
+// Mount implements FS. The result changes with CrashClone.
+func (m *Mem) Mount(string) string { return "memory " + strconv.Itoa(m.cuts) }
+
 // KillClone returns a copy of the file system in the state in which a killed process leaves it. The copy has all writes, but a later power
 // cut can still lose the unsynced ones.
 func (m *Mem) KillClone() *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	out := NewMem()
+	out.cuts = m.cuts
 	maps.Copy(out.dirs, m.dirs)
 	clones := map[*memNode]*memNode{nil: nil}
 	clone := func(f *memNode) *memNode {

@@ -45,6 +45,9 @@ type FS interface {
 	// Space describes the volume that holds the given folder. It returns the number of bytes that are available to this process, and the
 	// volume's total size. A volume without free inodes has no bytes available.
 	Space(dir string) (free, total int64, err error)
+	// Mount names the present mount of the volume that holds a folder, or returns "" if that is unknown. Unsynced writes outlive their
+	// process as long as the name stays the same. A power cut changes it.
+	Mount(dir string) string
 	// SyncDir makes the creations, renames and removals of files in a folder durable.
 	SyncDir(dir string) error
 	// Lock locks a file, which it creates if necessary, until the result is closed. It fails if another process holds

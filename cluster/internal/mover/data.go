@@ -127,6 +127,8 @@ type piece struct {
 	streamed bool
 	// partial is set if a replica that is down may have rows that the sources lack.
 	partial bool
+	// complete is set if the sources are all the nodes that can have rows of the range.
+	complete bool
 }
 
 // Copy copies the data that this node needs for a move, and returns when they are durable.
@@ -168,8 +170,22 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err := errors.Join(d.learnMarks(ctx, streaming), d.noteGaps(pieces), d.Engine.Sync()); err != nil {
 		return err
 	}
+	d.keepCounterIDs(pieces)
 	d.Log.InfoContext(event.Event{Kind: event.Ring, Subject: string(m.Kind)}.Mark(), "This node has its share of the data", slog.String("operation", string(m.Kind)))
 	return nil
+}
+
+// keepCounterIDs lets the node go on with its counter ids in the ranges whose copy is sure to include the node's own newest shards.
+func (d *Data) keepCounterIDs(copied []*piece) {
+	ranges := map[schema.UUID][]token.Range{}
+	for _, p := range copied {
+		if p.table.Counter && p.complete {
+			ranges[p.table.ID] = append(ranges[p.table.ID], p.ranges)
+		}
+	}
+	for id, list := range ranges {
+		d.Engine.CounterIDs().Regain(id, list)
+	}
 }
 
 // owedParts returns the ranges of a move that this node also copies from nodes that owe their rows. The move does not wait for such a node
@@ -238,7 +254,7 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 					continue
 				}
 				// A node that is not new may have been a replica of this range before, and may have led counter writes in it. The node
-				// needs the newest versions of its own counter shards back, so it copies counter tables from a majority of the replicas.
+				// keeps its counter id only if it gets its newest shards back, so it copies counter tables from all live replicas.
 				sources, partial, err := d.sources(s, &x, t.Counter && m.Kind != metadata.Joining, keyspace)
 				if err != nil {
 					return nil, err
@@ -247,7 +263,8 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 					d.Log.Warn("No replica of a range is left, so it starts empty unless a former replica owes its rows", slog.String("keyspace", keyspace), slog.String("end", d.Partitioner.Format(x.End)))
 					break
 				}
-				pieces = append(pieces, &piece{table: t, ranges: x.Range, sources: sources, partial: partial})
+				complete := len(sources) == len(x.Old) && len(s.Debts[keyspace]) == 0
+				pieces = append(pieces, &piece{table: t, ranges: x.Range, sources: sources, partial: partial, complete: complete})
 				for _, n := range sources {
 					if n.ID == d.Self || ring.Has(asked, n.ID) {
 						continue

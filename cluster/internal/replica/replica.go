@@ -113,7 +113,7 @@ func (r *Replica) Lead(ms []request.Mutation) ([]request.Mutation, error) {
 	if slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Counter && r.gaps.HasKey(m.Table, m.Key) }) {
 		return nil, coordinator.ErrLacking
 	}
-	led, commit, err := r.engine.ApplyCounter(ms, r.self.ID, r.clock.Count())
+	led, commit, err := r.engine.ApplyCounter(ms, r.clock.Count())
 	if err != nil {
 		return nil, err
 	}

@@ -189,6 +189,7 @@ func (n *node) start() {
 	}
 	o := storage.Options{
 		Tombstones: n.ring.tombstones, FS: n.host.FS(), Sync: sync, SegmentSize: 1 << 16, InStep: true, MemtableSpace: 1 << 22, CacheSize: -1,
+		Random: n.host.Rand().Uint64,
 		Compaction: storage.CompactionOptions{
 			Now: func() time.Time { return time.Unix(n.compactedAt.Load(), 0) }, PurgeLimit: n.purgeLimit, Paused: n.member != nil || n.ring.lists != nil, Throughput: -1, Concurrent: 1,
 			Obsolete: n.obsoleteVotes,

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"strconv"
 	"syscall"
 
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -30,6 +31,9 @@ type disk struct {
 	vfs.FS
 	m *Machine
 }
+
+// Mount changes with each simulated power cut, as it does with a real one.
+func (d *disk) Mount(dir string) string { return d.FS.Mount(dir) + " " + strconv.Itoa(d.m.cuts) }
 
 // This method subtracts the given number of bytes from the space that is left on a simulated full disk. It fails if too little space is
 // left. A negative number gives space back. If the disk is not in the condition Full, the call does nothing.

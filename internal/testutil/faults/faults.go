@@ -46,6 +46,8 @@ type Order struct {
 	Clock  time.Duration
 	Disk   Condition
 	System FileSystem
+	// Cuts is the number of power cuts that the machine has had before this process. Only the first Order sets it.
+	Cuts int
 	// If the field Only is set, writes and syncs fail just for the files whose names contain this text.
 	Only string
 	// Stall makes all changes and syncs of the disk block for this long, counted from now.

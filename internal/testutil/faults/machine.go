@@ -22,6 +22,7 @@ import (
 type Machine struct {
 	ahead  atomic.Int64 // how far the wall clock is ahead, as a time.Duration
 	system FileSystem
+	cuts   int // Order.Cuts
 	// These are the fields of Order.Delays.
 	readDelay, writeDelay, syncDelay atomic.Int64
 	// felt is the next Answer.Felt.
@@ -54,7 +55,7 @@ func FromEnvironment() (*Machine, error) {
 	if err := json.Unmarshal([]byte(text), &first); err != nil {
 		return nil, fmt.Errorf("%s: %w", Variable, err)
 	}
-	m := &Machine{system: first.System, address: first.Address}
+	m := &Machine{system: first.System, cuts: first.Cuts, address: first.Address}
 	if m.address != "" {
 		m.network = sicknet.New(1)
 	}

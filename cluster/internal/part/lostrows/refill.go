@@ -103,6 +103,7 @@ func (rf *Service) CloseRegained(s *metadata.State) {
 // rejoin updates a node after it was started from an older copy of its folder. It repeats the truncations, drops and cleanups that have
 // happened since the copy was made.
 func (rf *Service) rejoin(ctx context.Context) error {
+	rf.opts.Engine.CounterIDs().ForgetAll() // the node may have led increments after the copy was made
 	// A node without peers has nothing to catch up with. But the old copy of the folder may date from a time when the node was still
 	// alone. So the node can be sure that it has no peers only after it has fetched the current metadata.
 	relearning := rf.opts.Meta.Relearning()
