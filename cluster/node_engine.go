@@ -175,6 +175,7 @@ func (n *Node) startWork(stats *storage.Stats) error {
 	}
 	if n.Refills.StartRefills(); n.peers != nil {
 		n.life.Go(n.Members.SettleDebts)
+		n.life.Go(n.ballots.RecoverPromises)
 		n.life.Go(n.Tables.DropAllForeign)
 		n.life.Go(n.importRepairs.Run)
 	}

@@ -197,7 +197,7 @@ var allowedImports = map[string]string{
 		"cql/schema cql/token storage storage/request storage/row",
 
 	"cluster/internal/ballots": "cluster/internal/coordinator cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
-		"cluster/internal/replica cluster/internal/ringview cluster/internal/tableevents cluster/ring cql/schema cql/token storage",
+		"cluster/internal/replica cluster/internal/ringview cluster/internal/tableevents cluster/metadata cluster/ring cql/schema cql/token storage",
 	"cluster/internal/internode": "cluster/internal/coordinator cluster/internal/gossip cluster/messaging cluster/ring cql",
 	"cluster/internal/lifetime":  "internal/workers",
 	"cluster/internal/localdata": "cluster/admin cluster/internal/clock cluster/internal/needs cluster/internal/ringview cluster/metadata " +

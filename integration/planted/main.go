@@ -52,7 +52,7 @@ var bugs = []bug{
 	{"bound: a restart forgets it", replicaFolder + "bound.go", "b.events.ForgottenBallots()", "int64(0)", replica, "TestTickets"},
 	{"bound: a proposal carries no commit", coordinator + "votes.go", "|| !q.Carries ||", "|| q != nil ||", replica, "TestTickets"},
 	{"bound: a round reads before the last commit is synced", coordinator + "round.go", "r.carries && r.short &&", "r == nil &&", replica, "TestReadBetweenSteps"},
-	{"bound: a read overlooks the forgotten promises", replicaFolder + "look.go", "a.bound.forgotten()", "0", replica, "TestSyncsOfVotes"},
+	{"bound: a read overlooks the forgotten promises", replicaFolder + "look.go", "a.bound.inDoubt()", "0", replica, "TestSyncsOfVotes"},
 	{"an acceptor does not check who votes", "cluster/internal/replica/paxos.go", "!a.elects(q)", "a == nil", replica, "TestElectorate"},
 	{"a node decides alone while other nodes run rounds", "cluster/internal/replica/paxos.go", "if a.asked.Load() {", "if a == nil {", replica, "TestFirstNode"},
 	{"other nodes' rounds may use older ballots than a node that decided alone", "cluster/internal/replica/paxos.go", "max(at, a.bound.forgotten())", "a.bound.forgotten()", replica, "TestFirstNode"},

@@ -1,4 +1,4 @@
-// Package ballots fetches the Paxos ballots of a node that has joined its cluster without data.
+// Package ballots fetches the Paxos ballots that a node lacks, because it has joined its cluster without data or has crashed.
 package ballots
 
 import (

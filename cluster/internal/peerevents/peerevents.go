@@ -48,6 +48,7 @@ func (h *Fetcher) Ask(ctx context.Context, of *ring.Node) (tableevents.Records, 
 // Learn implements mover.Learner.
 func (h *Fetcher) Learn(ctx context.Context, from *ring.Node, keyspace string, ranges token.Ranges) error {
 	theirs, err := h.Ask(ctx, from)
+	h.opts.Events.InheritForgotten(theirs)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range localdata.TablesOf(h.opts.Cluster.Schema(), keyspace) {
@@ -58,7 +59,8 @@ func (h *Fetcher) Learn(ctx context.Context, from *ring.Node, keyspace string, r
 
 // LearnMarks implements mover.Learner.
 func (h *Fetcher) LearnMarks(ctx context.Context, from *ring.Node) error {
-	_, err := h.Ask(ctx, from)
+	theirs, err := h.Ask(ctx, from)
+	h.opts.Events.InheritForgotten(theirs) // the source may have crashed during the copy
 	return err
 }
 

@@ -6,8 +6,12 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/clock"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage"
 )
@@ -49,6 +53,39 @@ func (b *ballotBound) forgotten() int64 {
 		return 0
 	}
 	return at
+}
+
+// inDoubt returns the same time as the method "forgotten" until the node has recovered the promises of the unfinished rounds, and then 0.
+func (b *ballotBound) inDoubt() int64 {
+	if at := b.forgotten(); at != 0 && !b.events.Records().Recovered(at) {
+		return at
+	}
+	return 0
+}
+
+// PromisesInDoubt returns the ballot time up to which the replica has to recover its promises, or 0. The result "wait" says for how much
+// longer a round with such a ballot may be going on.
+func (r *Replica) PromisesInDoubt() (bound int64, wait time.Duration) {
+	bound = r.acceptor.bound.inDoubt()
+	return bound, time.UnixMicro(bound).Add(roundTime).Sub(r.clock.Trusted())
+}
+
+// RecoverPromises stores a promise for each round that another node knows as unfinished in some ranges. The promise is no later than the
+// given bound, up to which this replica refuses all ballots anyway.
+func (r *Replica) RecoverPromises(ctx context.Context, from *ring.Node, ranges token.Ranges, bound int64) error {
+	return r.paxosOf(ctx, r.coord, from, ranges, coordinator.AskData, func(t *schema.Table, key []byte, s *paxos.State) error {
+		if len(s.Proposal) == 0 && s.Promised.Time <= max(s.Accepted.Time, s.Committed.Time) {
+			return nil
+		}
+		promise := paxos.Ballot{Time: min(max(s.Promised.Time, s.Accepted.Time), bound)}
+		own, _, err := r.acceptor.load(t.ID, key)
+		if err != nil || max(own.Promised.Time, own.Committed.Time) >= promise.Time {
+			return err
+		}
+		r.replaying.RLock()
+		defer r.replaying.RUnlock()
+		return r.acceptor.merge(t, key, &paxos.State{Promised: promise})
+	})
 }
 
 // toBeat returns the time that a refusal names in place of the forgotten promises. That is 0 if the time is about to come by itself. A

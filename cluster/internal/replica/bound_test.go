@@ -263,11 +263,11 @@ func TestForgottenPromisesMove(t *testing.T) {
 		source.drawTicket(1, func(int, int64) {})
 		r.run(100 * time.Millisecond)
 		promised := r.world.Now().UnixMicro()
-		if heir.must(heir.replica.events.Learn(source.replica.events.Records())); heir.replica.acceptor.bound.forgotten() != 0 {
+		if heir.replica.events.InheritForgotten(source.replica.events.Records()); heir.replica.acceptor.bound.forgotten() != 0 {
 			t.Error("a node that has forgotten nothing has passed on a bound")
 		}
 		source.reboot()
-		heir.must(heir.replica.events.Learn(source.replica.events.Records()))
+		heir.replica.events.InheritForgotten(source.replica.events.Records())
 		heir.must(heir.engine.Sync())
 		if heir.reboot(); heir.replica.acceptor.bound.forgotten() < promised {
 			t.Error("the heir would accept a ballot that the source may have promised to refuse")

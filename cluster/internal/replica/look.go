@@ -29,7 +29,7 @@ func (a *acceptor) seen(q *paxos.Request, before paxos.Ballot) *paxos.Seen {
 	if err != nil {
 		b = nil
 	}
-	before.Time = max(before.Time, a.bound.forgotten())
+	before.Time = max(before.Time, a.bound.inDoubt())
 	return &paxos.Seen{Before: before, Answer: b}
 }
 

@@ -18,6 +18,22 @@ func (g *Log) ForgottenBallots() int64 {
 	return max(f.Millis(ballotBound, schema.UUID{}), f.Millis(forgottenBallots, schema.UUID{}))
 }
 
+// NoteRecovered records that the node again has a promise for each unfinished round up to a time that ForgottenBallots has returned.
+func (g *Log) NoteRecovered(micros int64) error {
+	return g.noteValue(recoveredBallots, timeValue(micros), func(Records, schema.UUID) bool { return true }, schema.UUID{})
+}
+
+// Recovered reports whether NoteRecovered was called with the given time. A later time does not count, because it may come from a fast clock.
+func (f Records) Recovered(micros int64) bool { return micros == f.Millis(recoveredBallots, schema.UUID{}) }
+
+// InheritForgotten takes over the forgotten ballots of a node whose Paxos state this node copies, unless that node has recovered them.
+func (g *Log) InheritForgotten(theirs Records) {
+	if at := theirs.Millis(forgottenBallots, schema.UUID{}); at != 0 && !theirs.Recovered(at) {
+		// The time always changes, because an earlier recovery of this node has not covered the copied ranges.
+		_ = g.noteForgotten(max(at, g.ForgottenBallots()+1)) // a move notices a failing disk when it syncs
+	}
+}
+
 // noteForgotten records ForgottenBallots, or the time "at" if that is later, for the nodes that copy data from this one. A time from a fast
 // clock is cut short, so that it cannot spread.
 func (g *Log) noteForgotten(at int64) error {

@@ -31,9 +31,8 @@ func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Nod
 
 // Learn copies truncations and drops from another node's records. It copies only the events that happened before this node joined, and of
 // which this node therefore has no record. No copied event gets a later time than this node's first start, whatever the other node's clock
-// said. Learn also raises the purge marks and the forgotten ballots of this node to those of the other node.
+// said. Learn also raises the purge marks of this node to those of the other node.
 func (g *Log) Learn(theirs Records) (err error) {
-	_ = g.noteForgotten(theirs.Millis(forgottenBallots, schema.UUID{})) // a move notices a failing disk when it syncs
 	first := min(cmp.Or(g.Records().Millis(TruncationBegun, schema.UUID{}), g.started), g.started)
 	// Otherwise the nodes would keep teaching each other the records that they have forgotten.
 	outdated := g.outdated(theirs)

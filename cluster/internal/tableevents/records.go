@@ -49,6 +49,8 @@ const (
 	ballotBound Kind = "ballot bound"
 	// forgottenBallots holds a ballot time in microseconds (see Log.ForgottenBallots). The record has the zero table id.
 	forgottenBallots Kind = "forgotten ballots"
+	// recoveredBallots holds a ballot time in microseconds (see Log.NoteRecovered). The record has the zero table id.
+	recoveredBallots Kind = "recovered ballots"
 	// purgeMark holds a write timestamp in place of a time (see Records.PurgeMark).
 	purgeMark Kind = "purge mark"
 	// olderPeer says by its presence that another node may have purged tombstones without a mark. The record has the zero table id.
