@@ -121,6 +121,8 @@ type Options struct {
 	Folder *format.Folder
 	// Compatibility chooses the version of new SSTables.
 	Compatibility format.Mode
+	// OlderStart is described at folder.Root.
+	OlderStart time.Time
 	// HostID is written into SSTable statistics; nil leaves it out.
 	HostID *schema.UUID
 	// Log receives errors of background work; nil discards them.

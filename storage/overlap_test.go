@@ -68,7 +68,7 @@ func TestIndexCreatedAgain(t *testing.T) {
 			errorsOf(t, r.fs.Remove(path.Join(entries.Dir, f.Descriptor().File(sstable.CompData))))
 		}
 		for range 2 {
-			if d := entries.Reserve(old); d == reader.Files[0].Descriptor() || d == reader.Files[1].Descriptor() {
+			if d, err := entries.Reserve(old); err != nil || d == reader.Files[0].Descriptor() || d == reader.Files[1].Descriptor() {
 				t.Errorf("the new index on %s takes the name %v, whose files are being removed", column, d)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -288,19 +289,20 @@ func TestFolderFromTheStart(t *testing.T) {
 	}
 }
 
-// TestBroughtBroken checks that each start leaves an SSTable that it cannot adopt where it is, and reports it.
+// TestBroughtBroken checks that a start reports the SSTables that it cannot adopt, and sets all their files aside.
 func TestBroughtBroken(t *testing.T) {
 	r := newRestoring(t)
 	errorsOf(t, errors.Join(r.e.Truncate(r.table.ID, nil), r.e.Close()))
 	copyTables(t, r.fs, r.from, r.dir, "Statistics.db")
 	before, _ := r.fs.List(r.dir)
-	for range 2 {
-		if s := r.reopen(); len(s.Left) != 2 || values(t, r.e, r.table) != "" {
+	for _, reported := range []int{2, 0} {
+		if s := r.reopen(); len(s.Left) != reported || values(t, r.e, r.table) != "" {
 			t.Errorf("%+v", s)
 		}
 		errorsOf(t, r.e.Close())
 	}
-	if after, _ := r.fs.List(r.dir); strings.Join(after, " ") != strings.Join(before, " ") {
+	before = slices.DeleteFunc(before, func(name string) bool { return folder.IsDir(r.fs, path.Join(r.dir, name)) })
+	if after, _ := r.fs.List(path.Join(r.dir, folder.UnusedDir, "1")); !slices.Equal(after, before) {
 		t.Errorf("was %v, is %v", before, after)
 	}
 }

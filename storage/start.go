@@ -49,6 +49,7 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		if err := checkManifestEnd(e, emptied); err != nil {
 			return stats, err
 		}
+		e.snapshots.FinishInterrupted()
 		err = e.openTables(s, emptied, &stats)
 		if e.opts.Restored || e.opts.DiskLost || len(stats.Replaced)+len(stats.Overwritten) > 0 {
 			e.counterIDs.ForgetAll() // also after an error, because the next start may not notice the loss again

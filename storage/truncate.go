@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
@@ -56,6 +57,11 @@ func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 		}
 	}
 	e.counterIDs.Forget(id) // a snapshot may bring the old shards back
+	for _, st := range list {
+		if st.Dir != "" && !st.Claimed() { // a running refresh counts as coming after the truncation
+			st.SetUnlistedAside(folder.WhyTruncated)
+		}
+	}
 	if err = e.tables.Empty(list, false); err != nil {
 		err = fmt.Errorf("%w: %w", ErrNotDurable, err)
 	}
@@ -90,6 +96,9 @@ func (e *Engine) discard(list []*table.Store) {
 	for _, st := range list {
 		for _, s := range st.Current().IndexStores() {
 			e.compactions.Remove(s.ID)
+		}
+		if st.Dir != "" {
+			st.SetUnlistedAside(folder.WhyDropped)
 		}
 	}
 	e.bg.Report(e.tables.Empty(list, true), "drop of a table")

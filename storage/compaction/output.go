@@ -138,7 +138,7 @@ func (o *output) append(p *row.Partition) error {
 			return err
 		}
 		opts := o.opts
-		opts.Level = int32(o.level)
+		opts.Level, opts.Finishing = int32(o.level), o.store.Finishing
 		if s, ok := o.store.(Guarded); ok {
 			opts.Guard = s.Guard()
 		}

@@ -55,6 +55,8 @@ type Store interface {
 	// Dir is the folder of the store's SSTables. Next returns an unused name for a new one.
 	Dir() string
 	Next(sstable.Needs) (sstable.Descriptor, error)
+	// Finishing is the sstable.WriterOptions.Finishing of the store's new SSTables.
+	Finishing(d sstable.Descriptor, digest []byte) error
 	// Forget releases an SSTable name that the method Next has returned. The name must have no files, and must never get any.
 	Forget(d sstable.Descriptor)
 	// Exchange removes SSTables by id and adds new ones, in one durable edit. The files of the new SSTables must be complete. Exchange

@@ -97,6 +97,8 @@ func (s *memStore) Reclaim() {}
 
 func (s *memStore) Forget(sstable.Descriptor) {}
 
+func (s *memStore) Finishing(sstable.Descriptor, []byte) error { return nil }
+
 func (s *memStore) Next(sstable.Needs) (sstable.Descriptor, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -30,7 +30,7 @@ var (
 	alwaysPlain = []string{"helenus.format", "helenus.home", "data.directories", "room.reserve", "node.lock", "init.pending", "init.progress", "last.backup", "protections"}
 	working     = []string{
 		"commitlog-*.log", "*.journal", "metadata.log", "*.hints", "changes-*.log", "*.journal.size", "keys.cache", "rows.cache", "node.life", "node.clock",
-		"longest-ttl.json", "arrivals.json", "counter-ids.json", "lost-rows.*", "origin.login", "restore.pending",
+		"longest-ttl.json", "arrivals.json", "counter-ids.json", "lost-rows.*", "origin.login", "restore.pending", "snapshot-*.pending",
 	}
 	records = []string{"manifest.json", "manifest.json.tmp", "schema.cql", "audit-*.log", "audit-*.jsonl", "queries-*.fql", "metadata.log.*"}
 )

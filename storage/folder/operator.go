@@ -35,11 +35,7 @@ func (f *Folder) UnknownSSTables() ([]sstable.Descriptor, error) {
 		return nil, nil
 	}
 	t := f.root.Manifest.Entry(f.ID)
-	found = slices.DeleteFunc(found, func(d sstable.Descriptor) bool {
-		_, live := t.Live[d]
-		_, dead := t.Dead[d]
-		return live || dead || t.Begun[d]
-	})
+	found = slices.DeleteFunc(found, t.Lists)
 	// Leave out the SSTables that the engine has deleted since the listing.
 	return slices.DeleteFunc(found, func(d sstable.Descriptor) bool {
 		_, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
@@ -84,8 +80,11 @@ func (f *Folder) digestOf(d sstable.Descriptor) int64 {
 	if err != nil {
 		return 0
 	}
-	return 1<<32 | int64(crc32.ChecksumIEEE(digest))
+	return digestNumber(digest)
 }
+
+// digestNumber condenses the content of a Digest.crc32 for the manifest.
+func digestNumber(digest []byte) int64 { return 1<<32 | int64(crc32.ChecksumIEEE(digest)) }
 
 // Enlist extends the manifest edit ed, so that the edit makes an SSTable live. It also records the SSTable's digest in the edit.
 func (f *Folder) Enlist(ed manifest.Edit, w manifest.Written) manifest.Edit {
@@ -141,21 +140,6 @@ const doubtfulDir = "doubtful"
 func (f *Folder) mayBeCopy(d sstable.Descriptor) bool {
 	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 	return err == nil && info.Handled
-}
-
-// isForeign reports whether an SSTable's statistics lack this node's host id. It is called for SSTables that the manifest lists as
-// unfinished. An operator may have copied an SSTable from another node under the same name, and the host id reveals that.
-func (f *Folder) isForeign(d sstable.Descriptor) bool {
-	if f.root.HostID == nil {
-		return false
-	}
-	r, err := sstable.Open(f.root.FS, f.Dir, d)
-	if err != nil {
-		return false
-	}
-	defer r.Close()
-	host := r.Statistics().Stats.HostID
-	return host == nil || *host != *f.root.HostID
 }
 
 // dropReplaced handles live SSTables whose files are missing because the operator put other SSTables in their place. It removes the

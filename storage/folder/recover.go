@@ -59,20 +59,18 @@ func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[ssta
 func (f *Folder) CheckEdits(advice string) error {
 	t := f.root.Manifest.Entry(f.ID)
 	live, begun := slices.Collect(maps.Keys(t.Live)), slices.Collect(maps.Keys(t.Begun))
-	has := func(name string) bool {
-		_, err := f.root.FS.Stat(path.Join(f.Dir, name))
-		return err == nil
-	}
-	i := slices.IndexFunc(begun, func(d sstable.Descriptor) bool { return has(d.File(sstable.CompTOC)) && !f.isForeign(d) })
-	if i >= 0 && !has(RestoredMark) && slices.ContainsFunc(live, func(d sstable.Descriptor) bool { return !has(d.File(sstable.CompData)) }) {
+	i := slices.IndexFunc(begun, func(d sstable.Descriptor) bool {
+		return t.Begun[d] >= 0 && f.has(d.File(sstable.CompTOC)) && !f.isOverwritten(d, t.Begun[d])
+	})
+	if i >= 0 && !f.has(RestoredMark) && slices.ContainsFunc(live, func(d sstable.Descriptor) bool { return !f.has(d.File(sstable.CompData)) }) {
 		return fmt.Errorf("%s lacks SSTables, and %s there is complete although it is listed as unfinished: %w. %s. If SSTables were removed on "+
 			"purpose, create an empty file %s", f.Dir, begun[i], commitlog.ErrCorrupt, advice, path.Join(f.Dir, RestoredMark))
 	}
 	return nil
 }
 
-// This method deletes the files of removed and half-written SSTables in the folder. The result "here" holds the remaining SSTables, which
-// are live or belong to the operator.
+// This method deletes the files of removed and half-written SSTables in the folder, and sets aside those that the node must not use. The
+// result "here" holds the remaining SSTables, which are live or belong to the operator.
 //
 // If "spare" is true, the method takes care when live SSTables are missing. An operator may then have restored a snapshot with its old
 // file times, and the restored SSTables may be ones that the manifest lists as removed. So the method keeps the removed SSTables that are
@@ -85,75 +83,99 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 	if err != nil {
 		return nil, nil, err
 	}
-	here, tidy := map[sstable.Descriptor]bool{}, true
-	// This is the common prefix of the file names of the SSTable that the loop has seen last. The files of one SSTable are adjacent in the
-	// folder's listing.
-	prefix := ""
-	for _, n := range names {
-		if prefix != "" && len(n) > len(prefix) && strings.HasPrefix(n, prefix) {
-			continue
-		}
-		if d, component, err := sstable.ParseFile(n); err == nil {
-			prefix = strings.TrimSuffix(n, component)
-			here[d] = true
-			f.noteGeneration(manifest.GenerationOf(d))
-			tidy = tidy && f.root.Manifest.IsLive(f.ID, d)
-		} else {
-			tidy = tidy && (n == SnapshotsDir || n == BackupsDir)
-		}
-	}
-	if f.Tidy = tidy; !tidy {
+	if here = f.survey(names); !f.Tidy {
 		if err := f.checkKeys(here); err != nil {
 			return nil, nil, err
 		}
+		f.markOlderLeftovers(here)
 	}
-	void := map[sstable.Descriptor]bool{} // the value is true if the SSTable was never finished
+	t := f.root.Manifest.Entry(f.ID)
+	if len(t.Dead)+len(t.Begun) == 0 {
+		return here, nil, nil
+	}
+	// A killed process may have deleted these SSTables without syncing the folder. If the manifest forgot them now, a power cut could
+	// bring their files back, and the next start would load them as files of the operator.
+	if err := f.root.FS.SyncDir(f.Dir); err != nil {
+		return nil, nil, err
+	}
+	var void []sstable.Descriptor
+	for d, mark := range t.Begun {
+		switch {
+		case mark < 0:
+			delete(here, d)
+		case f.isOverwritten(d, mark):
+			f.root.Manifest.Forget(f.ID, d)
+		default:
+			void = append(void, d)
+		}
+	}
 	// If the folder has no live SSTable, or a live SSTable is missing, a restore may have replaced the folder's content. Restored files
 	// may have their old times.
-	t := f.root.Manifest.Entry(f.ID)
 	replaced := len(t.Live) == 0
 	for d := range t.Live {
 		replaced = replaced || !here[d]
 	}
-	for d := range t.Dead {
-		void[d] = false
+	for d, retired := range t.Dead {
+		_, complete := slices.BinarySearch(names, d.File(sstable.CompTOC))
+		switch {
+		case here[d] && (f.root.Restored && replaced && !f.OfIndex || f.isBroughtBack(d, retired)):
+			f.root.Manifest.Forget(f.ID, d)
+		case complete && !f.OfIndex && spare && replaced && len(t.Live) > 0:
+			spared = append(spared, d)
+		case f.OfIndex || !f.mayBeCopy(d) || f.keepDoubtful(d, stats):
+			void = append(void, d)
+		default: // the files stay where they are, and the manifest still lists them as removed
+			delete(here, d)
+		}
 	}
-	maps.Copy(void, t.Begun)
-	// A killed process may have deleted these SSTables without syncing the folder. If the manifest forgot them now, a power cut could
-	// bring their files back, and the next start would load them as files of the operator.
-	if len(void) > 0 {
-		if err := f.root.FS.SyncDir(f.Dir); err != nil {
+	if slices.ContainsFunc(void, func(d sstable.Descriptor) bool { return here[d] }) {
+		if err := RemoveSSTables(f.root.FS, f.Dir, void...); err != nil {
 			return nil, nil, err
 		}
 	}
-	for d, begun := range void {
-		if here[d] && (begun && f.isForeign(d) || !begun && (f.root.Restored && replaced && !f.OfIndex || f.isBroughtBack(d, t.Dead[d]))) {
-			f.root.Manifest.Forget(f.ID, d)
-			continue
-		}
-		if _, complete := slices.BinarySearch(names, d.File(sstable.CompTOC)); complete && !begun && !f.OfIndex && spare && replaced && len(t.Live) > 0 {
-			spared = append(spared, d)
-			continue
-		}
-		if !begun && !f.OfIndex && f.mayBeCopy(d) {
-			// A full disk must not stop the start. The files then stay where they are, and the manifest still lists them as removed.
-			if err := f.linkInto(doubtfulDir, d); err != nil {
-				f.root.Background.Report(err, "setting aside of "+path.Join(f.Dir, d.String()))
-				delete(here, d)
-				continue
-			}
-			stats.Doubtful = append(stats.Doubtful, path.Join(f.Dir, doubtfulDir, d.String()))
-		}
-		if here[d] {
-			if err := RemoveSSTables(f.root.FS, f.Dir, d); err != nil {
-				return nil, nil, err
-			}
+	for _, d := range void {
+		if f.root.Manifest.Forget(f.ID, d); here[d] {
 			stats.Removed++
 		}
-		f.root.Manifest.Forget(f.ID, d)
 		delete(here, d)
 	}
+	f.moveMarked(whyOlder)
 	return here, spared, nil
+}
+
+// survey returns the SSTables among the names of the folder's files, and sets f.Tidy. It deletes the half-written index files of live
+// SSTables.
+func (f *Folder) survey(names []string) map[sstable.Descriptor]bool {
+	here := map[sstable.Descriptor]bool{}
+	f.Tidy = true
+	// These variables describe the SSTable that the loop has seen last. The files of one SSTable are adjacent in the folder's listing.
+	prefix, live := "", false
+	for _, n := range names {
+		if prefix == "" || len(n) <= len(prefix) || !strings.HasPrefix(n, prefix) {
+			d, component, err := sstable.ParseFile(n)
+			if err != nil {
+				f.Tidy = f.Tidy && (n == SnapshotsDir || n == BackupsDir)
+				continue
+			}
+			prefix, live, here[d] = strings.TrimSuffix(n, component), f.root.Manifest.IsLive(f.ID, d), true
+			f.noteGeneration(manifest.GenerationOf(d))
+			f.Tidy = f.Tidy && live
+		}
+		if live && strings.HasPrefix(n[len(prefix):], sstable.CompAttached) && strings.HasSuffix(n, ".tmp") {
+			_ = f.root.FS.Remove(path.Join(f.Dir, n)) // a file that stays is deleted with its SSTable
+		}
+	}
+	return here
+}
+
+// keepDoubtful links an obsolete SSTable into the subfolder "doubtful", and reports whether it could. A full disk must not stop the start.
+func (f *Folder) keepDoubtful(d sstable.Descriptor, stats *Findings) bool {
+	if err := f.linkInto(doubtfulDir, d); err != nil {
+		f.root.Background.Report(err, "setting aside of "+path.Join(f.Dir, d.String()))
+		return false
+	}
+	stats.Doubtful = append(stats.Doubtful, path.Join(f.Dir, doubtfulDir, d.String()))
+	return true
 }
 
 // checkKeys returns an error if an operator has copied encrypted SSTables into the folder of a node that has no keys. Such a node does not

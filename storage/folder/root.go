@@ -24,16 +24,18 @@ var ErrNoFiles = errors.New("this node keeps everything in memory and has no fil
 type Root struct {
 	FS  vfs.FS
 	Dir string // "" for an in-memory engine
-	// HostID is the host id in the SSTables that this node has written. It may be nil.
+	// HostID goes into the statistics of the SSTables that this node writes. It may be nil.
 	HostID      *schema.UUID
 	Restored    bool // an operator has put a snapshot of the whole node in place
 	DiskSwapped bool // a disk was mounted over a data directory, or taken off it
-	Mode        format.Mode
-	Background  *background.Group
-	Manifest    *manifest.Manifest // set by Open
-	version     *format.Folder     // set by Open
-	ended       time.Time          // last write of the manifest before Open
-	uses        uses
+	// OlderStart is the time of the last start, if that was the start of a version that left unused SSTables in place. Otherwise it is zero.
+	OlderStart time.Time
+	Mode       format.Mode
+	Background *background.Group
+	Manifest   *manifest.Manifest // set by Open
+	version    *format.Folder     // set by Open
+	ended      time.Time          // last write of the manifest before Open
+	uses       uses
 	// indexNumber is the highest generation number among the SSTables of all indexes. All indexes draw from this one counter, because a
 	// new index can take over the folder of a dropped index, and must not reuse its file names.
 	indexNumber struct {
@@ -130,7 +132,13 @@ func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UU
 		if err := RemoveIndexes(fsys, dir, nil); err != nil {
 			return err
 		}
+		f := r.Folder(id, dir, false)
 		if dropped(id) {
+			// If the operator's files cannot be set aside, the table keeps its files and its entry until the next start.
+			if !f.SetUnlistedAside(WhyDropped) {
+				waiting[id] = true
+				return nil
+			}
 			if save != nil {
 				if err := r.saveDropped(table, dir, r.Manifest.Entry(id), save); err != nil {
 					return err
@@ -138,7 +146,7 @@ func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UU
 			}
 			return removeAllSSTables(fsys, dir)
 		}
-		here, _, err := r.Folder(id, dir, false).sweep(false, stats)
+		here, _, err := f.sweep(false, stats)
 		if len(here) > 0 {
 			waits(id, dir)
 			waiting[id] = true

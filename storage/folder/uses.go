@@ -82,3 +82,10 @@ func (r *Root) RemoveDropped(dirs ...string) {
 		r.removeUnused(dir)
 	}
 }
+
+// inUse reports whether a folder has a registered user.
+func (r *Root) inUse(dir string) bool {
+	r.uses.mu.Lock()
+	defer r.uses.mu.Unlock()
+	return r.uses.count[strings.ToLower(dir)] > 0
+}

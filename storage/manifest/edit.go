@@ -74,9 +74,22 @@ func (e Edit) Retire(table schema.UUID, d sstable.Descriptor, modified int64) Ed
 	return e.Add(table, Written{Descriptor: d, Level: retiring, RepairedAt: modified}).Remove(table, d)
 }
 
-// Begun says that the files of a new SSTable are being written.
-func (e Edit) Begun(table schema.UUID, d sstable.Descriptor) Edit {
-	return AppendText(append(append(e, opBegun), table[:]...), d.String())
+// Mark says what the node knows of an SSTable that it has begun to write or to set aside. A value above Unfinished is the digest of a
+// finished SSTable, as in Written.Digest. A negative value says that the SSTable is being set aside, and is the negated number of the
+// folder that takes it.
+type Mark int64
+
+const (
+	// Unmarked is the mark that versions up to 0.3.0 have left. They did not record when an SSTable was finished.
+	Unmarked Mark = iota
+	// Unfinished says that the node has not written the SSTable's TOC.txt.
+	Unfinished
+)
+
+// Begun says that the node is at work on the files of an SSTable that is not live. Older versions must be able to read the edit, so the
+// mark travels in the place of a retired SSTable's modification time. Those versions delete the SSTable in either case.
+func (e Edit) Begun(table schema.UUID, d sstable.Descriptor, mark Mark) Edit {
+	return AppendText(append(append(e.Retire(table, d, int64(mark)), opBegun), table[:]...), d.String())
 }
 
 // Forget says that the files of an SSTable are deleted.

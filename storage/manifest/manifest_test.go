@@ -85,7 +85,7 @@ func TestManifest(t *testing.T) {
 				case 7:
 					e = e.Forget(id, d)
 				case 8:
-					e = e.Begun(id, d)
+					e = e.Begun(id, d, Unfinished)
 				}
 			}
 			if r.IntN(40) == 0 {

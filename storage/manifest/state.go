@@ -35,8 +35,8 @@ type Entry struct {
 	// Dead lists the SSTables that are no longer live but may still have files. The value is the modification time of the SSTable's data
 	// file in Unix nanoseconds, or 0 if none was recorded.
 	Dead map[sstable.Descriptor]int64
-	// Begun lists the SSTables whose writing has begun, but that have not become live.
-	Begun map[sstable.Descriptor]bool
+	// Begun lists the SSTables that are being written or set aside. They are not live.
+	Begun map[sstable.Descriptor]Mark
 	// Flushed and Truncated are sequence numbers: replay skips records up to the greater one.
 	Flushed, Truncated uint64
 	// generation is the highest generation number given to an SSTable.
@@ -45,12 +45,20 @@ type Entry struct {
 	Built bool
 }
 
+// Lists reports whether the entry knows an SSTable, whether or not that SSTable is live.
+func (t *Entry) Lists(d sstable.Descriptor) bool {
+	_, live := t.Live[d]
+	_, dead := t.Dead[d]
+	_, begun := t.Begun[d]
+	return live || dead || begun
+}
+
 // table returns the entry of a table and creates it if necessary.
 func (s *state) table(id schema.UUID) *Entry {
 	t := s.tables[id]
 	if t == nil {
 		t = &Entry{
-			Live: map[sstable.Descriptor]Written{}, Dead: map[sstable.Descriptor]int64{}, Begun: map[sstable.Descriptor]bool{},
+			Live: map[sstable.Descriptor]Written{}, Dead: map[sstable.Descriptor]int64{}, Begun: map[sstable.Descriptor]Mark{},
 		}
 		s.tables[id] = t
 	}
@@ -113,7 +121,8 @@ func (t *Entry) apply(kind byte, r *row.Reader) error {
 		}
 		t.generation = max(t.generation, GenerationOf(d))
 		if kind == opBegun {
-			t.Begun[d] = true
+			t.Begun[d] = Mark(t.Dead[d])
+			delete(t.Dead, d)
 			break
 		}
 		delete(t.Begun, d)
@@ -185,8 +194,8 @@ func (s *state) encode() Edit {
 		for d, modified := range t.Dead {
 			e = e.Retire(id, d, modified)
 		}
-		for d := range t.Begun {
-			e = e.Begun(id, d)
+		for d, mark := range t.Begun {
+			e = e.Begun(id, d, mark)
 		}
 	}
 	return e

@@ -105,10 +105,7 @@ func (c *Contents) SSTables(t *schema.Table) (readers []*sstable.Reader, err err
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	found = slices.DeleteFunc(found, func(d sstable.Descriptor) bool {
-		_, dead := entry.Dead[d]
-		return dead || entry.Begun[d] || c.manifest.IsLive(t.ID, d)
-	})
+	found = slices.DeleteFunc(found, entry.Lists)
 	for _, d := range slices.AppendSeq(found, maps.Keys(entry.Live)) {
 		r, failed := sstable.Open(c.fs, dir, d, sstable.OpenOptions{Table: t})
 		if failed != nil {

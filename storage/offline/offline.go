@@ -76,6 +76,7 @@ func (o *Folder) Live() (out []manifest.Written) {
 // Obsolete returns the SSTables that were replaced or never finished, but may still have files.
 func (o *Folder) Obsolete() (out []sstable.Descriptor) {
 	t := o.manifest.Entry(o.Table.ID)
+	maps.DeleteFunc(t.Begun, func(_ sstable.Descriptor, mark manifest.Mark) bool { return mark < 0 }) // the next start sets these aside
 	out = slices.AppendSeq(slices.Collect(maps.Keys(t.Dead)), maps.Keys(t.Begun))
 	slices.SortFunc(out, byGeneration)
 	return out
@@ -204,6 +205,7 @@ func (o *Folder) writeParts(ctx context.Context, old manifest.Written, size int6
 	}
 	options := r.RewriteOptions(o.Table)
 	options.Level, options.RepairedAt, options.HostID = int32(old.Level), old.RepairedAt, &o.host
+	options.Finishing = o.root.Folder(o.Table.ID, o.Dir, false).Finishing
 	options.ExpectedKeys /= max(r.DataSize()/size, 1)
 	for p := source.Next(); p != nil; {
 		part := old
@@ -237,7 +239,7 @@ func (o *Folder) reserve(v sstable.Version) (sstable.Descriptor, error) {
 		if files, err := o.Files(d); err != nil {
 			return d, err
 		} else if len(files) == 0 {
-			return d, o.commit(manifest.Edit(nil).Begun(o.Table.ID, d))
+			return d, o.commit(manifest.Edit(nil).Begun(o.Table.ID, d, manifest.Unfinished))
 		}
 	}
 }

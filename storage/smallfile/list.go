@@ -85,6 +85,11 @@ var (
 		Name: "origin.login", Limit: 1 << 20, policy: forget,
 		effect: "The node asks the other nodes for the login of the live migration. If none has it, run `helenus migrate mirror` again.",
 	}
+	// PendingSnapshot lists the folders of a snapshot that is being taken or cleared, so that a start after a crash can remove them.
+	PendingSnapshot = File{
+		Name: "snapshot-*.pending", Limit: 64 << 20, seal: alwaysSealed, policy: forget,
+		effect: "A part of an interrupted snapshot may stay. Remove it with `nodetool clearsnapshot`.",
+	}
 	// WaitingSize has the length of a journal of writes to a table that the schema lacks. Without it, a cut journal would look complete.
 	WaitingSize = File{
 		Name: "waiting-*.journal.size", Limit: 1 << 10, policy: forget,
@@ -96,5 +101,5 @@ var (
 var All = []File{
 	Format, Directories, RestoreMark, Protections, PlainPermit,
 	LostRows, Life, LongestTTLs, SnapshotManifest,
-	Arrivals, CounterIDs, Clock, Home, LastBackup, LastSettings, OriginLogin, WaitingSize,
+	Arrivals, CounterIDs, Clock, Home, LastBackup, LastSettings, OriginLogin, PendingSnapshot, WaitingSize,
 }

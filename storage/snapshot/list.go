@@ -26,7 +26,7 @@ import (
 type Snapshot struct {
 	Tag, Keyspace, Table string
 	ID                   schema.UUID
-	// Created is zero for an incomplete snapshot that a crash left.
+	// Created is zero for a folder without a manifest.
 	Created, Expires time.Time
 	Size             int64
 	// Freed is the disk space that removing the snapshot would free. TablesFreed is the part of that space which SSTables take.
@@ -88,12 +88,20 @@ func (sn *Keeper) clearTag(found []Snapshot, taken int64, pick func(*Snapshot) b
 			return err
 		}
 	}
+	var doomed pending
 	for _, s := range found {
 		if pick(&s) && !sn.holds.has(tag) {
-			err = errors.Join(err, sn.removeSnapshot(s.dir))
+			doomed.Dirs = append(doomed.Dirs, s.dir)
+			if s.Created.After(doomed.Created) {
+				doomed.Created = s.Created
+			}
 		}
 	}
-	return err
+	if len(doomed.Dirs) == 0 {
+		return nil
+	}
+	_ = sn.notePending(tag, doomed) // clearing must work on a full disk, where the record has no room
+	return sn.removePending(tag, doomed.Dirs)
 }
 
 // removeSnapshot removes a snapshot's folder, manifest first, and then the parent folders that are empty.

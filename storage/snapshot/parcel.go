@@ -84,25 +84,30 @@ func (sn *Keeper) writeParcel(dir string, t *schema.Table, content []byte) (ssta
 	return d, nil
 }
 
-// parcels lists the parcels in a folder: the SSTables that wrap other bytes for backup tools. The folder need not exist.
-func parcels(fsys vfs.FS, dir string) (found []sstable.Descriptor, err error) {
+// Parcels lists the parcels in the folder of t: the SSTables that wrap other bytes for backup tools. The folder need not exist.
+func Parcels(fsys vfs.FS, root string, t *schema.Table) ([]sstable.Descriptor, error) {
+	return parcelFiles(fsys, folder.Dir(root, t), func(component string) bool { return component == sstable.CompData })
+}
+
+// parcelFiles lists the parcels in a folder that have a component which the callback accepts.
+func parcelFiles(fsys vfs.FS, dir string, counts func(component string) bool) (found []sstable.Descriptor, err error) {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	for _, name := range names {
-		if d, c, err := sstable.ParseFile(name); err == nil && c == sstable.CompData && manifest.GenerationOf(d) >= folder.FirstParcel {
+		if d, c, err := sstable.ParseFile(name); err == nil && counts(c) && manifest.GenerationOf(d) >= folder.FirstParcel {
 			found = append(found, d)
 		}
 	}
-	return found, err
+	return slices.Compact(found), err
 }
 
 // ReadParcels returns the bytes that are wrapped in each parcel in the folder of t. A parcel is an SSTable that carries other data through
 // a backup. ReadParcels changes nothing.
 func ReadParcels(fsys vfs.FS, root string, t *schema.Table) (out [][]byte, err error) {
 	dir := folder.Dir(root, t)
-	found, err := parcels(fsys, dir)
+	found, err := Parcels(fsys, root, t)
 	for _, d := range found {
 		content, err := readParcel(fsys, dir, d, parcelTable(t))
 		if err != nil {
@@ -142,14 +147,29 @@ func readParcel(fsys vfs.FS, dir string, d sstable.Descriptor, t *schema.Table) 
 // either complete or no longer listed.
 func RemoveParcels(fsys vfs.FS, root string, t *schema.Table) error {
 	dir := folder.Dir(root, t)
-	found, err := parcels(fsys, dir)
+	found, err := parcelFiles(fsys, dir, func(string) bool { return true })
 	for _, d := range found {
 		if err == nil {
-			err = errors.Join(fsys.Remove(path.Join(dir, d.File(sstable.CompData))), fsys.SyncDir(dir))
+			if err = fsys.Remove(path.Join(dir, d.File(sstable.CompData))); err == nil || errors.Is(err, fs.ErrNotExist) {
+				err = fsys.SyncDir(dir)
+			}
 		}
 		if err == nil {
 			err = folder.RemoveSSTables(fsys, dir, d)
 		}
 	}
 	return err
+}
+
+// SetParcelsAside moves the parcels in the folder of t to where no start looks for them. It returns that folder, or "" if there are none.
+func SetParcelsAside(fsys vfs.FS, root string, t *schema.Table) (string, error) {
+	found, err := Parcels(fsys, root, t)
+	if len(found) == 0 {
+		return "", err
+	}
+	to, err := folder.LinkUnused(fsys, folder.Dir(root, t), found...)
+	if err != nil {
+		return "", err
+	}
+	return to, RemoveParcels(fsys, root, t)
 }

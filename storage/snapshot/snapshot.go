@@ -119,30 +119,39 @@ func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...sch
 			return err
 		}
 	}
-	var made []string
+	var stores []*table.Store
+	var dirs []string
 	for _, id := range tables {
-		st := sn.Tables.GetOrIndex(id)
-		if st == nil {
-			continue
-		}
-		v := st.Acquire()
-		def, files := v.Layout.Table, v.Hold()
-		// Skip a table that was dropped meanwhile. The drop may already have emptied the table's state v, and the snapshot would then
-		// wrongly show an empty table.
-		if v.Release(); sn.Tables.GetOrIndex(id) == st {
-			made = append(made, path.Join(folder.Dir(sn.Root.Dir, def), folder.SnapshotsDir, tag))
-			err = sn.takeFiles(ctx, tag, o, def, files)
-		}
-		if files.Release(); err != nil {
-			// Remove the partial snapshot, so that it neither looks complete nor blocks the tag.
-			for _, dir := range made {
-				// Only the first error is returned.
-				_ = sn.removeSnapshot(dir)
-			}
-			return err
+		if st := sn.Tables.GetOrIndex(id); st != nil {
+			stores, dirs = append(stores, st), append(dirs, sn.dirOf(st.Schema(), tag))
 		}
 	}
-	return nil
+	return sn.allOrNone(tag, o.Now, dirs, func() error {
+		for _, st := range stores {
+			if err := sn.takeStore(ctx, tag, o, st); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// takeStore makes the snapshot of one table.
+func (sn *Keeper) takeStore(ctx context.Context, tag string, o Options, st *table.Store) error {
+	v := st.Acquire()
+	def, files := v.Layout.Table, v.Hold()
+	defer files.Release()
+	// Skip a table that was dropped meanwhile. The drop may already have emptied the table's state v, and the snapshot would then wrongly
+	// show an empty table.
+	if v.Release(); sn.Tables.GetOrIndex(st.ID) != st {
+		return nil
+	}
+	return sn.takeFiles(ctx, tag, o, def, files)
+}
+
+// dirOf returns the folder of a table's snapshot.
+func (sn *Keeper) dirOf(t *schema.Table, tag string) string {
+	return path.Join(folder.Dir(sn.Root.Dir, t), folder.SnapshotsDir, tag)
 }
 
 // Stamp returns a time in Unix milliseconds for the tag of an automatic snapshot. No two calls return the same.
@@ -169,20 +178,20 @@ func (sn *Keeper) TakeFiles(ctx context.Context, tag string, o Options, t *schem
 		return err
 	}
 	defer end()
-	return sn.takeFiles(ctx, tag, o, t, files)
+	return sn.allOrNone(tag, o.Now, []string{sn.dirOf(t, tag)}, func() error { return sn.takeFiles(ctx, tag, o, t, files) })
 }
 
 func (sn *Keeper) takeFiles(ctx context.Context, tag string, o Options, t *schema.Table, files []*table.File) error {
 	fsys, parent := sn.Root.FS, folder.Dir(sn.Root.Dir, t)
-	dir := path.Join(parent, folder.SnapshotsDir, tag)
+	dir := sn.dirOf(t, tag)
 	defer sn.Root.Use(dir)()
 	defer sn.taken.Add(1)
-	// A folder without a manifest is left over from a crash.
+	// A folder without a manifest is no snapshot, and must not add its files to this one.
 	if err := vfs.RemoveAll(fsys, dir); err != nil {
 		return err
 	}
 	if err := sn.makeSnapshot(ctx, dir, o, t, files); err != nil {
-		return errors.Join(err, vfs.RemoveAll(fsys, dir))
+		return err
 	}
 	return vfs.SyncDirs(fsys, dir, path.Join(parent, folder.SnapshotsDir), parent, path.Dir(parent), sn.Root.Dir)
 }

@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"errors"
 	"path"
 	"slices"
 	"time"
@@ -14,7 +13,12 @@ import (
 // TakeUnopened makes a snapshot of SSTables that are not open, such as those of a dropped table. The snapshot is created inside the table's
 // folder, and has no schema.cql.
 func (sn *Keeper) TakeUnopened(tag string, o Options, tableDir string, tables []sstable.Descriptor) error {
-	fsys, dir := sn.Root.FS, path.Join(tableDir, folder.SnapshotsDir, tag)
+	dir := path.Join(tableDir, folder.SnapshotsDir, tag)
+	return sn.allOrNone(tag, o.Now, []string{dir}, func() error { return linkUnopened(sn.Root.FS, tableDir, dir, o, tables) })
+}
+
+// linkUnopened makes a durable snapshot in the folder dir.
+func linkUnopened(fsys vfs.FS, tableDir, dir string, o Options, tables []sstable.Descriptor) error {
 	m := Manifest{Created: new(o.Now.UTC().Truncate(time.Millisecond))}
 	if !o.Expires.IsZero() {
 		m.Expires = new(o.Expires.UTC().Truncate(time.Millisecond))
@@ -36,8 +40,5 @@ func (sn *Keeper) TakeUnopened(tag string, o Options, tableDir string, tables []
 	if err == nil {
 		err = vfs.SyncDirs(fsys, dir, path.Dir(dir), tableDir)
 	}
-	if err != nil {
-		return errors.Join(err, vfs.RemoveAll(fsys, dir))
-	}
-	return nil
+	return err
 }

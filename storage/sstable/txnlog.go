@@ -30,6 +30,9 @@ var transactionRecord = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(ADD|REMOVE|COMMIT|ABORT):\[([^,]*),(\d+),(\d+)\]\[(\d+)\]$`)
 })
 
+// IsTransactionLog reports whether a file name is that of one of Cassandra's transaction logs.
+func IsTransactionLog(name string) bool { return transactionLogName().MatchString(name) }
+
 // Void returns the SSTables that Cassandra's transaction logs in a folder mark as obsolete. These are the new SSTables of transactions
 // that were not committed, and the old SSTables that a committed transaction has replaced. Void does not change the logs. A damaged log is
 // an error. Source: org.apache.cassandra.db.lifecycle.LogFile, LogRecord.
@@ -40,7 +43,7 @@ func Void(fsys vfs.FS, dir string) (map[Descriptor]bool, error) {
 	}
 	void := map[Descriptor]bool{}
 	for _, name := range names {
-		if !transactionLogName().MatchString(name) {
+		if !IsTransactionLog(name) {
 			continue
 		}
 		text, err := readTransactionLog(fsys, path.Join(dir, name))

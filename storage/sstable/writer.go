@@ -119,8 +119,12 @@ func (w *Writer) finish() error {
 	if head, bits, ok := w.filter.finish(); ok {
 		calls = append(calls, w.component(CompFilter, head, bits))
 	}
+	digest := w.data.digest()
 	calls = append(calls, w.component(CompSummary, w.index.summary()), w.component(CompStatistics, appendStatistics(nil, &w.stats, w.desc.Version)),
-		w.component(CompDigest, w.data.digest()))
+		w.component(CompDigest, digest))
+	if w.opts.Finishing != nil {
+		calls = append(calls, func() error { return w.opts.Finishing(w.desc, digest) })
+	}
 	if err := w.fs.Together(calls...); err != nil {
 		return err
 	}

@@ -29,6 +29,11 @@ func (s Compactable) Next(needs sstable.Needs) (sstable.Descriptor, error) {
 	return s.Store.NextName(needs)
 }
 
+// Finishing implements compaction.Store.
+func (s Compactable) Finishing(d sstable.Descriptor, digest []byte) error {
+	return s.Store.Finishing(d, digest)
+}
+
 // Forget implements compaction.Store.
 func (s Compactable) Forget(d sstable.Descriptor) { s.Store.Abandon(d) }
 

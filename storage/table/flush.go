@@ -220,7 +220,7 @@ func (ts *Set) writeMemory(st *Store, m *Memtable) (*File, error) {
 		Static: stats.Columns.Of(t.Static), Regular: stats.Columns.Of(t.Regular),
 		Table: t, Partitioner: ts.opts.Partitioner.Class(), HostID: ts.root.HostID,
 		ExpectedKeys: int64(m.Partitions()), Compression: sstable.FastCompression, ColumnIndexSize: int(ts.opts.ColumnIndexSize()),
-		Encoding: EncodingOf(stats), Guard: ts.opts.Guardrails.SSTable(),
+		Encoding: EncodingOf(stats), Guard: ts.opts.Guardrails.SSTable(), Finishing: st.Finishing,
 	})
 	if err != nil {
 		return nil, err

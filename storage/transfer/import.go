@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"slices"
 
@@ -18,7 +17,6 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // ImportOptions say how to import SSTables from other folders.
@@ -38,9 +36,6 @@ type ImportOptions struct {
 
 // ErrForeign is wrapped by the error for an SSTable that has partitions in the token ranges of ImportOptions.Foreign.
 var ErrForeign = errors.New("it has partitions of which this node is no replica")
-
-// importDir is a subfolder of a table's folder for files copied from another volume during an import.
-const importDir = "import"
 
 // ImportFolder imports the SSTables in a folder into a live table, and returns how many it has imported. The SSTables get new names. It
 // skips SSTables that Cassandra's transaction logs in the folder mark as void.
@@ -135,18 +130,48 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 		}
 		list = append(list, w)
 	}
-	// If the table has both materialized views and rows, the imported rows must go through the write path to update the views. The table
-	// may get its first view or its first row while the import runs. The loop then repeats.
+	if dir != st.Dir && tr.needsRewrite(st.Schema()) {
+		return len(list), tr.takeResumably(ctx, st, dir, list, o.Copy)
+	}
+	return len(list), tr.takeWithViews(ctx, st, dir, list, o.Copy)
+}
+
+// takeResumably imports checked SSTables whose rows go through the write path, where no start can take them back. So the SSTables first
+// become unlisted files of the table's own folder, all by one edit of the manifest. A start after a crash then finishes the import, as it
+// does for files that an operator has copied in.
+func (tr *Service) takeResumably(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool) error {
+	defer st.Claim()()
+	defer tr.root.RemoveDropped(st.Dir)
+	defer tr.root.Use(st.Dir)()
+	brought, err := st.Bring(ctx, dir, list)
+	if err != nil {
+		return err
+	}
+	if err = st.Unlist(brought); err == nil {
+		err = tr.takeWithViews(ctx, st, st.Dir, brought, false)
+	}
+	if err != nil {
+		return errors.Join(err, st.Discard(brought))
+	}
+	if !stay {
+		tr.reportRemoval(folder.RemoveSSTables(tr.root.FS, dir, descriptors(list)...))
+	}
+	return nil
+}
+
+// takeWithViews makes checked SSTables live. If the table has both materialized views and rows, the imported rows first go through the
+// write path to update the views. The table may get its first view or its first row while the import runs. The loop then repeats.
+func (tr *Service) takeWithViews(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool) error {
 	for {
 		truncations, rewritten := st.Truncations(), tr.needsRewrite(st.Schema())
 		if rewritten {
-			if err := (&rewriter{service: tr, table: st.Schema()}).all(ctx, dir, list); err != nil {
-				return 0, fmt.Errorf("update the views: %w", err)
+			if err := tr.rewrite(ctx, st.Schema(), dir, list); err != nil {
+				return fmt.Errorf("update the views: %w", err)
 			}
 		}
 		viewsReady := func() bool { return rewritten && st.Truncations() == truncations || !tr.needsRewrite(st.Schema()) }
-		if err := tr.takeExamined(ctx, st, dir, list, o.Copy, viewsReady); !errors.Is(err, errViewsBehind) {
-			return len(list), err
+		if err := tr.takeExamined(ctx, st, dir, list, stay, viewsReady); !errors.Is(err, errViewsBehind) {
+			return err
 		}
 	}
 }
@@ -181,25 +206,25 @@ func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string
 	// This removes the folder only if the table was dropped meanwhile.
 	defer tr.root.RemoveDropped(st.Dir)
 	defer tr.root.Use(st.Dir)()
-	err := tr.importTables(ctx, st, dir, list, publish)
-	if link := new(os.LinkError); errors.As(err, &link) && !errors.Is(err, fs.ErrNotExist) {
-		// Hard links do not work across volumes, and some file systems have none.
-		err = tr.importCopies(ctx, st, dir, list, publish)
-	}
-	if err != nil || stay {
+	if err := tr.importTables(ctx, st, dir, list, publish); err != nil || stay {
 		return err
 	}
-	err = folder.RemoveSSTables(tr.root.FS, dir, descriptors(list)...)
+	err := folder.RemoveSSTables(tr.root.FS, dir, descriptors(list)...)
 	if err == nil && len(void) > 0 {
 		for _, d := range void {
 			tr.root.Manifest.Forget(st.ID, d)
 		}
 		err = tr.root.Manifest.Commit(nil)
 	}
+	tr.reportRemoval(err)
+	return nil
+}
+
+// reportRemoval logs a failure to delete the originals of imported SSTables. The import has succeeded all the same.
+func (tr *Service) reportRemoval(err error) {
 	if err != nil {
 		tr.root.Background.Report(fmt.Errorf("delete the imported files: %w", err), "removal")
 	}
-	return nil
 }
 
 func descriptors(list []manifest.Written) []sstable.Descriptor {
@@ -243,51 +268,16 @@ func (tr *Service) examine(t *schema.Table, dir string, d sstable.Descriptor, o 
 	return w, nil
 }
 
-// importCopies copies SSTables into a subfolder of the table's folder, and imports the copies.
-func (tr *Service) importCopies(ctx context.Context, st *table.Store, dir string, list []manifest.Written, publish func([]manifest.Written) error) error {
-	fsys, to := tr.root.FS, path.Join(st.Dir, importDir)
-	if err := vfs.RemoveAll(fsys, to); err != nil {
-		return err
-	}
-	defer func() { tr.root.Background.Report(vfs.RemoveAll(fsys, to), "removal") }()
-	if err := fsys.MkdirAll(to); err != nil {
-		return err
-	}
-	for _, w := range list {
-		components, err := sstable.Components(fsys, dir, w.Descriptor)
-		if err != nil {
-			return err
-		}
-		for _, c := range components {
-			name := w.Descriptor.File(c)
-			if err := vfs.CopyFile(ctx, fsys, path.Join(dir, name), path.Join(to, name)); err != nil {
-				return err
-			}
-		}
-	}
-	if err := fsys.SyncDir(to); err != nil {
-		return err
-	}
-	return tr.importTables(ctx, st, to, list, publish)
-}
-
-// importTables imports checked SSTables from another folder on the same volume. It hard-links them into the table's folder under new
-// names, and calls the callback "publish" to make them live.
+// importTables brings checked SSTables into the table's folder under new names, and calls the callback "publish" to make them live.
 func (tr *Service) importTables(ctx context.Context, st *table.Store, from string, tables []manifest.Written, publish func([]manifest.Written) error) error {
-	if err := st.Make(); err != nil {
+	added, err := st.Bring(ctx, from, tables)
+	if err != nil {
 		return err
 	}
-	var added []manifest.Written
-	for _, w := range tables {
-		to := w
-		to.Descriptor = st.Reserve(w.Descriptor)
-		added = append(added, to)
-		if err := st.Link(from, w.Descriptor, to.Descriptor); err != nil {
-			return errors.Join(err, st.RemoveUnused(added))
-		}
-		// Build the index files now, because schema changes are blocked during the later step that makes the SSTables live.
-		if len(st.Current().Attached) > 0 {
-			tr.tables.Prepare(st, to)
+	// Build the index files now, because schema changes are blocked during the later step that makes the SSTables live.
+	if len(st.Current().Attached) > 0 {
+		for _, w := range added {
+			tr.tables.Prepare(st, w)
 		}
 	}
 	return tr.makeLive(ctx, st, added, func() error { return publish(added) })

@@ -51,7 +51,9 @@ func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) (keep func(co
 	if d, _, err := sstable.ParseFile(w.Descriptor.File(sstable.CompData)); err != nil || d != w.Descriptor {
 		return nil, fmt.Errorf("%q: %w", w.Descriptor, sstable.ErrVersion)
 	}
-	w.Descriptor = st.Reserve(w.Descriptor)
+	if w.Descriptor, err = st.Reserve(w.Descriptor); err != nil {
+		return nil, err
+	}
 	var names []string
 	var files []vfs.File
 	err = fill(func(component string, offset int64, b []byte) error {
@@ -90,7 +92,9 @@ func (in *Incoming) finish(w manifest.Written, names []string, err error) error 
 		}
 	}
 	if err == nil && len(names) > 0 {
-		err = errors.Join(sstable.AddChecksums(tr.root.FS, st.Dir, w.Descriptor), sstable.WriteTOC(tr.root.FS, st.Dir, w.Descriptor, names), tr.root.FS.SyncDir(st.Dir))
+		if err = errors.Join(sstable.AddChecksums(tr.root.FS, st.Dir, w.Descriptor), st.Received(w.Descriptor)); err == nil {
+			err = errors.Join(sstable.WriteTOC(tr.root.FS, st.Dir, w.Descriptor, names), tr.root.FS.SyncDir(st.Dir))
+		}
 	}
 	// An SSTable arrives without files if all the cells that were to be sent belong to dropped columns.
 	if err != nil || len(names) == 0 {

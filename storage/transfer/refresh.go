@@ -6,7 +6,9 @@ import (
 	"path"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // Adoption reports what the engine did at startup with the SSTables that an operator had put into the folders of tables.
@@ -14,9 +16,9 @@ type Adoption struct {
 	// Taken has one element for each SSTable that was adopted. The element is the table that received the SSTable.
 	Taken []*schema.Table
 	// ToRefresh lists the tables whose new SSTables were not adopted, because they would change materialized views that other nodes may
-	// hold. The caller must import them later with Refresh.
+	// hold. The caller must import them later with FinishAdoption.
 	ToRefresh []*schema.Table
-	// Left holds the reasons why other SSTables could not be adopted. Those SSTables stay where they are.
+	// Left holds the reasons why other SSTables could not be adopted. Those SSTables are set aside.
 	Left []error
 }
 
@@ -28,6 +30,7 @@ func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) 
 		return 0, err
 	}
 	defer end()
+	defer st.Claim()()
 	fresh, err := st.UnknownSSTables()
 	if err == nil {
 		err = st.CheckNames()
@@ -38,51 +41,81 @@ func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) 
 	return tr.take(ctx, st, st.Dir, fresh, ImportOptions{})
 }
 
-// Adopt imports the SSTables that were put into table folders before the node started. An SSTable is left where it is if it cannot be
-// imported, or if the callback "admit" returns an error for the SSTable's table.
+// FinishAdoption loads the SSTables of a table in Adoption.ToRefresh, and returns their number. It sets aside those that it cannot load,
+// unless ctx has ended the start.
+func (tr *Service) FinishAdoption(ctx context.Context, table schema.UUID) (int, error) {
+	count, err := tr.Refresh(ctx, table)
+	if st := tr.tables.Get(table); st != nil && ctx.Err() == nil {
+		st.SetUnlistedAside(folder.WhyNotLoaded)
+	}
+	return count, err
+}
+
+// Adopt imports the SSTables that were put into table folders before the node started. An SSTable is set aside if it cannot be imported,
+// or if the callback "admit" returns an error for the SSTable's table.
 func (tr *Service) Adopt(stats *Adoption, admit func(*schema.Table) error) {
 	for st := range tr.tables.All().Values() {
 		if st.Tidy {
 			continue
 		}
-		fresh, err := st.UnknownSSTables()
-		if err != nil {
-			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.Dir, err))
-			continue
-		}
-		if err := st.CheckNames(); err != nil {
-			stats.Left = append(stats.Left, err)
-		}
-		if len(fresh) == 0 {
-			continue
-		}
-		if err := admit(st.Schema()); err != nil && tr.root.KnowsOwnSSTables() {
-			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.Dir, err))
-			continue
-		}
-		if t := st.Schema(); !tr.root.Restored && tr.needsRewrite(t) {
-			stats.ToRefresh = append(stats.ToRefresh, t)
-			continue
-		}
-		var list []manifest.Written
-		for _, d := range fresh {
-			// Like Cassandra at its start, keep level and repair state, and do not read every byte.
-			w, err := tr.examine(st.Schema(), st.Dir, d, ImportOptions{KeepLevel: true, KeepRepaired: true, NoVerify: true})
-			if err != nil {
-				stats.Left = append(stats.Left, fmt.Errorf("%s: %w", path.Join(st.Dir, d.String()), err))
-				continue
-			}
-			list = append(list, w)
-		}
-		if len(list) == 0 {
-			continue
-		}
-		if err := tr.takeExamined(context.Background(), st, st.Dir, list, false, func() bool { return true }); err != nil {
-			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.Dir, err))
-			continue
-		}
-		for range list {
-			stats.Taken = append(stats.Taken, st.Schema())
+		if postponed := tr.adopt(st, stats, admit); postponed {
+			stats.ToRefresh = append(stats.ToRefresh, st.Schema())
+		} else {
+			st.SetUnlistedAside(folder.WhyNotLoaded)
 		}
 	}
+}
+
+// adopt imports the unlisted SSTables of one table, or reports that they must wait for the views on other nodes.
+func (tr *Service) adopt(st *table.Store, stats *Adoption, admit func(*schema.Table) error) (postponed bool) {
+	leave := func(name string, err error) { stats.Left = append(stats.Left, fmt.Errorf("%s: %w", name, err)) }
+	fresh, err := st.UnknownSSTables()
+	if err != nil {
+		leave(st.Dir, err)
+		return false
+	}
+	if err := st.CheckNames(); err != nil {
+		stats.Left = append(stats.Left, err)
+	}
+	if len(fresh) == 0 {
+		return false
+	}
+	if err := admit(st.Schema()); err != nil && tr.root.KnowsOwnSSTables() {
+		leave(st.Dir, err)
+		return false
+	}
+	if !tr.root.Restored && tr.needsRewrite(st.Schema()) {
+		return true
+	}
+	var list []manifest.Written
+	for _, d := range fresh {
+		// Like Cassandra at its start, keep level and repair state, and do not read every byte.
+		w, err := tr.examine(st.Schema(), st.Dir, d, ImportOptions{KeepLevel: true, KeepRepaired: true, NoVerify: true})
+		if err != nil {
+			leave(path.Join(st.Dir, d.String()), err)
+			continue
+		}
+		list = append(list, w)
+	}
+	if len(list) == 0 {
+		return false
+	}
+	if err := tr.takeExamined(context.Background(), st, st.Dir, list, false, func() bool { return true }); err != nil {
+		leave(st.Dir, err)
+		return false
+	}
+	for range list {
+		stats.Taken = append(stats.Taken, st.Schema())
+	}
+	return false
+}
+
+// Leftovers returns the files in the folders of tables that the node does not use.
+func (tr *Service) Leftovers() ([]folder.Leftover, error) {
+	return tr.root.Leftovers(func(id schema.UUID) *folder.Folder {
+		if st := tr.tables.Get(id); st != nil {
+			return st.Folder
+		}
+		return nil
+	})
 }

@@ -53,6 +53,7 @@ type nameChange struct {
 type memNode struct {
 	mu     sync.Mutex // guards the rest
 	mod    time.Time
+	named  time.Time // when the file got its latest name
 	data   []byte
 	room   int64         // reserved space, as the size to which the file can grow
 	synced []byte        // content at the last Sync
@@ -143,7 +144,7 @@ func (m *Mem) KillClone() *Mem {
 	clone := func(f *memNode) *memNode {
 		if _, ok := clones[f]; !ok {
 			f.mu.Lock()
-			clones[f] = &memNode{mod: f.mod, data: slices.Clone(f.data), room: f.room, synced: slices.Clone(f.synced), dirty: slices.Clone(f.dirty)}
+			clones[f] = &memNode{mod: f.mod, named: f.named, data: slices.Clone(f.data), room: f.room, synced: slices.Clone(f.synced), dirty: slices.Clone(f.dirty)}
 			f.mu.Unlock()
 		}
 		return clones[f]
@@ -196,7 +197,7 @@ func (f *memNode) crash(r *rand.Rand) *memNode {
 			at = end
 		}
 	}
-	return &memNode{mod: f.mod, data: data, synced: append([]byte(nil), data...)}
+	return &memNode{mod: f.mod, named: f.named, data: data, synced: append([]byte(nil), data...)}
 }
 
 func resize(data []byte, size int64) []byte {
@@ -215,6 +216,11 @@ func overwrite(data []byte, off int64, p []byte) []byte {
 }
 
 func (m *Mem) change(name string, node *memNode) {
+	if node != nil {
+		node.mu.Lock()
+		node.named = m.now()
+		node.mu.Unlock()
+	}
 	c := nameChange{name, node}
 	apply(m.files, c)
 	m.pending = append(m.pending, c)
@@ -336,7 +342,7 @@ func (m *Mem) Stat(name string) (Info, error) {
 	}
 	node.mu.Lock()
 	defer node.mu.Unlock()
-	return Info{Size: int64(len(node.data)), ModTime: node.mod}, nil
+	return Info{Size: int64(len(node.data)), ModTime: node.mod, Changed: slices.MaxFunc([]time.Time{node.mod, node.named}, time.Time.Compare)}, nil
 }
 
 // Space implements FS.
@@ -509,7 +515,7 @@ func (f *memFile) Reserve(size int64) error {
 	}
 	f.node.mu.Lock()
 	defer f.node.mu.Unlock()
-	f.node.room = max(f.node.room, size)
+	f.node.room, f.node.mod = max(f.node.room, size), f.mem.now()
 	return nil
 }
 

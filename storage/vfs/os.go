@@ -61,7 +61,8 @@ func (OS) Stat(name string) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
-	info := Info{Dir: st.IsDir(), ModTime: st.ModTime(), Handled: !changeTime(st).Equal(st.ModTime()), identity: st}
+	changed := changeTime(st)
+	info := Info{Dir: st.IsDir(), ModTime: st.ModTime(), Handled: !changed.Equal(st.ModTime()), Changed: changed, identity: st}
 	if !info.Dir {
 		info.Size = st.Size()
 	}

@@ -86,6 +86,8 @@ type Info struct {
 	Stale bool
 	// Handled is true if the file may have been linked, moved or given another time since its last write, as by "cp -p".
 	Handled bool
+	// Changed is when the file was last written, linked, moved or given another time. It is zero on systems other than Linux.
+	Changed time.Time
 
 	// identity lets Same recognise the file under another name. It is nil if the file system gives a file only one path.
 	identity fs.FileInfo

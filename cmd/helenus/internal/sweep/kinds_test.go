@@ -52,6 +52,8 @@ var kinds = withSmallFiles([]kind{
 	{name: "snapshot-manifest", pattern: smallfile.SnapshotManifest.Path("snapshots/*")},
 	{name: "snapshot-schema", pattern: "snapshots/*/schema.cql"},
 	{name: "snapshot-sstable", pattern: "snapshots/*/n?-*"},
+	{name: "snapshot-pending", pattern: smallfile.PendingSnapshot.Name, spared: "it exists only during a snapshot; TestInterruptedSnapshot in storage tears it"},
+	{name: "unused", pattern: "unused/*/*", beyond: "it holds links that the node never reads; TestSettingAsideSurvivesCrashes in storage writes it"},
 	{name: "damaged", pattern: "damaged/*", ring: true, scene: loss},
 	{name: "backup", pattern: "backups/*", scene: folders},
 	{name: "staged", pattern: "staging/*/*/*", beyond: "a restore verifies it, and sends it again"},
