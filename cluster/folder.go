@@ -249,6 +249,7 @@ func (n *Node) takeFolder(ctx context.Context) error {
 			return err
 		}
 	}
+	o.Storage.OlderStart = olderStart(o.FS, o.Dir)
 	if err = n.disks.probe(o.Dir, true); err == nil {
 		n.folder, err = format.Open(o.FS, o.Dir)
 	}

@@ -56,9 +56,13 @@ type nodeRestore struct {
 }
 
 // findNodeRestore looks for a snapshot of a whole node in a data folder, and changes nothing. If there are several snapshots, it uses the
-// newest. It returns nil if the folder has neither such a snapshot nor an interrupted restore.
+// newest. It returns nil if the folder has neither such a snapshot nor an interrupted restore, or if an older version has run on beside
+// the snapshot.
 func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 	base := schema.NewSnapshot(system.Keyspaces()...)
+	if hasOverlookedParcels(fsys, dir, base) {
+		return nil, nil
+	}
 	r, nodeDir := &nodeRestore{fs: fsys, dir: dir, base: base}, folder.Dir(dir, localdata.NodeCarrier(base))
 	nodes, err := snapshot.ReadParcels(fsys, dir, localdata.NodeCarrier(base))
 	if err != nil {
@@ -117,8 +121,8 @@ func (r *nodeRestore) replaces() bool { return r.node != nil || r.anew }
 // removed last, so that a start after a crash repeats the restore.
 func (r *nodeRestore) putBack(folder *format.Folder) error {
 	fsys, log := r.fs, r.path(metadataName)
-	if r.node == nil && r.schema == nil {
-		return nil
+	if r.node == nil && r.schema == nil { // an earlier start has crashed after it had installed the metadata
+		return r.removeParcels()
 	}
 	if r.replaces() && exists(fsys, log) && !exists(fsys, smallfile.RestoreMark.Path(r.dir)) {
 		if err := errors.Join(remove(fsys, r.path(replacedName)), fsys.Link(log, r.path(replacedName))); err != nil {
@@ -144,15 +148,20 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	case r.anew:
 		err = errors.Join(remove(fsys, log), fsys.SyncDir(r.dir))
 	}
-	if err == nil {
-		// Two SSTables have carried the metadata: one with only the schema, and one with the node's identity too. Remove the schema-only
-		// SSTable first. If a crash left only the schema-only SSTable behind, the next start would create a new node.
-		err = snapshot.RemoveParcels(fsys, r.dir, localdata.SchemaCarrier(r.base))
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = snapshot.RemoveParcels(fsys, r.dir, localdata.NodeCarrier(r.base))
+	return r.removeParcels()
+}
+
+// removeParcels deletes the SSTables that have carried the metadata.
+func (r *nodeRestore) removeParcels() error {
+	for _, t := range localdata.Carriers(r.base) {
+		if err := snapshot.RemoveParcels(r.fs, r.dir, t); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // setAside moves the files that match the pattern from the folder "from" into the folder "to".
@@ -183,10 +192,12 @@ func remove(fsys vfs.FS, name string) error {
 	return nil
 }
 
-// beginRestore installs the metadata of a snapshot that findNodeRestore has found. It does nothing if r is nil.
+// beginRestore installs the metadata of a snapshot that findNodeRestore has found. If r is nil, it sets aside any parcels that
+// findNodeRestore has passed over.
 func (n *Node) beginRestore(r *nodeRestore) error {
 	if r == nil {
-		return nil
+		_, err := localdata.SetParcelsAside(n.opts.FS, n.opts.Dir, schema.NewSnapshot(system.Keyspaces()...), n.opts.Log)
+		return err
 	}
 	n.opts.Storage.Restored = true
 	switch log := n.opts.Log; {

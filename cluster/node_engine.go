@@ -180,8 +180,9 @@ func (n *Node) startWork(stats *storage.Stats) error {
 		n.life.Go(n.importRepairs.Run)
 	}
 	if n.opts.Dir != "" {
+		n.clock.SetLeavesNoFiles()
 		n.disks.reserve.Fill()
-		n.life.Go(n.Tables.ExpireSnapshots)
+		n.life.Go(n.Tables.WatchSnapshots)
 		n.life.Go(n.Tables.ExpireRestores)
 		n.life.Go(func() { n.clock.Keep(n.life, n.opts.FS, n.opts.Dir, n.opts.Log) })
 		n.life.Go(func() { n.disks.dropLostSSTables(n.life, n.engine) })
@@ -271,6 +272,6 @@ func (n *Node) logReplay(stats *storage.Stats) {
 		log.Info("Loaded SSTables that were copied into a table's folder", slog.String("table", t.Keyspace+"."+t.Name), slog.Int("sstables", count))
 	}
 	for _, err := range stats.Left {
-		log.Error("Cannot load an SSTable that was copied into a table's folder; it stays there", slog.String("error", err.Error()))
+		log.Error("Cannot load an SSTable that was copied into a table's folder", slog.String("error", err.Error()))
 	}
 }

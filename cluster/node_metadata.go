@@ -46,6 +46,7 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		// in the engine.
 		n.engine.SetSchema(next.Schema)
 		n.retention.FollowGrace(old, next.Schema)
+		n.Tables.SetParcelsAside()
 	}
 	for _, d := range drops {
 		if next.Schema.ByID.At(d.Table) == nil || next.Generation == n.view.Metadata().Generation {

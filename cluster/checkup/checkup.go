@@ -93,6 +93,9 @@ type Facts struct {
 	// Refills describes the rows that the node has lost.
 	Refills Refills `json:"refills,omitzero"`
 
+	// Leftovers lists the folders with files that the node does not use.
+	Leftovers []Leftover `json:"leftovers,omitempty"`
+
 	// Stuck lists the writes that the node cannot complete. The node may not give up on them, because their outcome is already decided.
 	Stuck []stuck.Write `json:"stuck,omitempty"`
 
@@ -133,12 +136,13 @@ var checks = []struct {
 	{"writes", "No decided write is stuck.", true, stuckWrites},
 	{feedsCheck, "The change feeds keep up.", false, feeds},
 	{"disk", "The disks have room.", true, disks},
+	{leftoverCheck, "The nodes use all files in the folders of their tables.", false, leftovers},
 	{"memory", "The filters and summaries that reads need fit into memory.", true, memory},
 	{"settings", "The nodes have the same version and settings.", true, settings},
 }
 
 // occasional lists the checks that appear only if they have a finding.
-var occasional = []string{backupCheck, owedCheck, refillCheck, votersCheck}
+var occasional = []string{backupCheck, owedCheck, refillCheck, votersCheck, leftoverCheck}
 
 // If a check has too many findings, it lists the first maxFindings and only counts the rest. A finding names at most maxNames nodes or
 // keyspaces.

@@ -177,7 +177,7 @@ var allowedImports = map[string]string{
 		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/migrationbar cluster/internal/needs " +
 		"cluster/internal/part/healthwatch cluster/internal/ringview cluster/internal/transaction cluster/metadata cluster/ring cql " +
 		"cql/schema storage storage/format",
-	"cluster/internal/part/tableops": "cluster/admin cluster/feed cluster/foreign cluster/internal/atrest cluster/internal/clock " +
+	"cluster/internal/part/tableops": "cluster/admin cluster/checkup cluster/feed cluster/foreign cluster/internal/atrest cluster/internal/clock " +
 		"cluster/internal/coordinator cluster/internal/handover cluster/internal/lifetime cluster/internal/localdata " +
 		"cluster/internal/migrationbar cluster/internal/mover cluster/internal/needs cluster/internal/part/gossiper " +
 		"cluster/internal/part/lostrows cluster/internal/part/membership cluster/internal/part/repair cluster/internal/part/schemachange " +
@@ -201,7 +201,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/internode": "cluster/internal/coordinator cluster/internal/gossip cluster/messaging cluster/ring cql",
 	"cluster/internal/lifetime":  "internal/workers",
 	"cluster/internal/localdata": "cluster/admin cluster/internal/clock cluster/internal/needs cluster/internal/ringview cluster/metadata " +
-		"cluster/system cql cql/schema storage storage/compaction storage/snapshot storage/table",
+		"cluster/system cql cql/schema storage storage/compaction storage/snapshot storage/table storage/vfs",
 	"cluster/internal/migrationbar": "cluster/admin cluster/internal/needs cluster/internal/ringview cluster/metadata cql cql/schema " +
 		"storage/request",
 	"cluster/internal/needs": "",
@@ -272,7 +272,7 @@ var allowedImports = map[string]string{
 		"storage/internal/indexing storage/internal/materialized storage/internal/memtable storage/manifest storage/merge " +
 		"storage/reading storage/request storage/row storage/sampler storage/savedcache storage/snapshot storage/sstable " +
 		"storage/table storage/transfer storage/vfs storage/notice storage/smallfile",
-	"storage/transfer": "cql/schema cql/token storage/commitlog storage/disks storage/folder storage/internal/background storage/manifest " +
+	"storage/transfer": "cql/schema cql/token storage/merge storage/commitlog storage/disks storage/folder storage/internal/background storage/manifest " +
 		"storage/request storage/row storage/sstable storage/table storage/vfs",
 	"storage/offline": "storage/counterid cql/schema cql/types storage/compaction storage/folder storage/format storage/manifest storage/merge storage/row " +
 		"storage/snapshot storage/sstable storage/table storage/vfs storage/commitlog storage/internal/memtable storage/notice storage/request",
@@ -294,7 +294,7 @@ var allowedImports = map[string]string{
 	"storage/table": "cql/guardrail internal/latency cql/schema cql/token cql/types storage/attached storage/commitlog storage/compaction storage/merge " +
 		"storage/folder storage/internal/background storage/internal/cache storage/internal/index storage/internal/interval " +
 		"storage/internal/memtable storage/manifest storage/request storage/row storage/sstable storage/vfs",
-	"storage/folder":              "storage/crypt cql/schema storage/commitlog storage/format storage/internal/background storage/manifest storage/sstable storage/vfs",
+	"storage/folder":              "storage/crypt cql/schema storage/commitlog storage/format storage/internal/background storage/manifest storage/smallfile storage/sstable storage/vfs",
 	"storage/manifest":            "cql/schema storage/commitlog storage/compaction storage/format storage/row storage/sstable storage/vfs storage/smallfile",
 	"storage/internal/background": "storage/commitlog",
 	"storage/compaction":          "cql/guardrail cql/schema cql/token storage/merge storage/row storage/sstable storage/vfs",

@@ -62,9 +62,9 @@ type Clock struct {
 	unheard bool
 	// pastEnd is the time at which the node's previous run ended.
 	pastEnd int64
-	// keepsMarks is the value of Past.KeepsMarks for the next save.
-	keepsMarks atomic.Bool
-	born       time.Time
+	// These are the values of Past.KeepsMarks and Past.LeavesNoFiles for the next save.
+	keepsMarks, leavesNoFiles atomic.Bool
+	born                      time.Time
 	// This is the total time that the machine has spent suspended, as of the last check of the clock.
 	slept int64
 	// This is the node's uptime at the moment when the wall clock last jumped, or last came back to the expected time.
@@ -94,6 +94,7 @@ func (r reading) latest() int64 { return max(r.wall, r.trusted) }
 func New(o Options) *Clock {
 	c := &Clock{now: o.Now, wall: o.Wall, unsaved: make(chan struct{}, 1), unheard: o.Member, slept: suspended()}
 	c.keepsMarks.Store(o.Past.KeepsMarks)
+	c.leavesNoFiles.Store(o.Past.LeavesNoFiles)
 	c.peers, c.unreporting = map[schema.UUID]sample{}, map[schema.UUID]bool{}
 	if c.now == nil {
 		c.now = time.Now

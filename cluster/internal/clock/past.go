@@ -33,6 +33,8 @@ type Past struct {
 	// KeepsMarks is set once the node has a record of what it has purged (see package refill). It is in this file because an older version
 	// rewrites the file without it, so that a downgrade is noticed too.
 	KeepsMarks bool `json:"keeps_marks,omitempty"`
+	// LeavesNoFiles is set once a start has set aside the SSTables that it did not load. It is in this file for the same reason.
+	LeavesNoFiles bool `json:"leaves_no_files,omitempty"`
 }
 
 // KeepsMarks returns Past.KeepsMarks.
@@ -41,6 +43,13 @@ func (c *Clock) KeepsMarks() bool { return c.keepsMarks.Load() }
 // SetKeepsMarks sets Past.KeepsMarks from the next save on.
 func (c *Clock) SetKeepsMarks() {
 	if !c.keepsMarks.Swap(true) {
+		c.expire()
+	}
+}
+
+// SetLeavesNoFiles sets Past.LeavesNoFiles from the next save on.
+func (c *Clock) SetLeavesNoFiles() {
+	if !c.leavesNoFiles.Swap(true) {
 		c.expire()
 	}
 }
@@ -100,7 +109,7 @@ func (c *Clock) past() Past {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r, now := c.lookLocked()
-	p := Past{Own: r.own, Count: max(r.count, c.count.Load()), KeepsMarks: c.KeepsMarks()}
+	p := Past{Own: r.own, Count: max(r.count, c.count.Load()), KeepsMarks: c.KeepsMarks(), LeavesNoFiles: c.leavesNoFiles.Load()}
 	if r.step() > 0 {
 		p.Jump, p.Jumped = r.step(), r.own-(c.uptimeLocked(now)-c.changed)
 	}

@@ -61,6 +61,7 @@ func (in *Inspector) OwnFacts(ctx context.Context) (*checkup.Facts, error) {
 	f.Encryption = rep.opts.Encryption.Summary()
 	f.Fault, f.SickPeers = rep.opts.Suspects.OwnFault(), rep.opts.Suspects.SickPeers()
 	f.Namesakes, f.Refills = rep.namesakes(), rep.opts.Refills.Facts()
+	f.Leftovers = rep.opts.Tables.Leftovers()
 	f.Stuck = rep.opts.Replica.Stuck().Writes()
 	shortage := rep.opts.Engine.Stats().SSTableMemory.Shortage
 	f.MemoryLacking, f.MemoryRaise = shortage.Bytes, shortage.Raise

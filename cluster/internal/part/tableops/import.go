@@ -28,6 +28,8 @@ func (ops *Service) RestoreLog(ctx context.Context, until int64, segments iter.S
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.
 func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table) (r admin.ImportResult, err error) {
+	parcels := ops.SetParcelsAside()
+	defer func() { r.Warning = strings.TrimSpace(parcels + "\n" + r.Warning) }()
 	end, err := ops.opts.Bar.BeginImport(t.Keyspace)
 	if err != nil {
 		return r, err
@@ -42,6 +44,8 @@ func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table)
 		r.Imported, err = ops.opts.Engine.Transfers().Refresh(ctx, t.ID)
 		if release(); err == nil && r.Imported > 0 {
 			r.Warning, err = ops.afterImport(ctx, t)
+		} else if err == nil {
+			r.Warning = ops.unusedNote(t)
 		}
 		return r, err
 	}
@@ -101,13 +105,13 @@ func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table)
 // materialized views, and rebuilds those views.
 func (ops *Service) RefreshAtStart(t *schema.Table) {
 	log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name))
-	count, err := ops.opts.Engine.Transfers().Refresh(ops.opts.Life, t.ID)
+	count, err := ops.opts.Engine.Transfers().FinishAdoption(ops.opts.Life, t.ID)
 	if err == nil {
 		log.Info("Loaded SSTables that were copied into a table's folder", slog.Int("sstables", count))
 		err = ops.opts.Views.RefillViews(ops.opts.Life, t)
 	}
 	if err != nil {
-		log.Error("Cannot load the SSTables that were copied into a table's folder: remove the cause and run nodetool refresh", slog.Any("reason", err))
+		log.Error("Cannot load the SSTables that were copied into a table's folder", slog.Any("reason", err))
 	}
 }
 

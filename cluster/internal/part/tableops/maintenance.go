@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -26,6 +27,8 @@ import (
 // Service carries out what operators do to tables: flushes, compactions, checks, snapshots, imports and backups.
 type Service struct {
 	opts Options
+	// parcels is held while parcels are set aside.
+	parcels longlock.Disk
 }
 
 // SetCompactionThresholds implements admin.Maintainer.

@@ -85,12 +85,16 @@ func (ops *Service) ClearSnapshots(f func(*admin.Snapshot) bool) error {
 // expireEvery is the interval between checks for expired snapshots. Source: cassandra.snapshot.expiration_period, 60 s.
 const expireEvery = time.Minute
 
-// ExpireSnapshots removes expired snapshots until the node ends.
-func (ops *Service) ExpireSnapshots() {
+// WatchSnapshots removes expired snapshots until the node ends. It also sets aside the parcels that have lain in the node's folder for a
+// whole interval, because no restart has followed their arrival.
+func (ops *Service) WatchSnapshots() {
 	expired := func(s *snapshot.Snapshot) bool {
 		return !s.Expires.IsZero() && ops.opts.Clock.Earliest().After(s.Expires)
 	}
-	for pulse.Sleep(ops.opts.Life, expireEvery) == nil {
+	for hadParcels := false; pulse.Sleep(ops.opts.Life, expireEvery) == nil; hadParcels = ops.hasParcels() {
+		if hadParcels {
+			ops.SetParcelsAside()
+		}
 		if err := ops.opts.Engine.Snapshots().Clear(expired); err != nil {
 			ops.opts.Log.Error("Removal of expired snapshots", slog.String("error", err.Error()))
 		}

@@ -129,7 +129,7 @@ var works = []work{
 		},
 	},
 	{command: "snapshot k", rule: eachSSTable, once: true},
-	{command: "clearsnapshot --all", rule: eachSSTable, once: true, covers: "ExpireSnapshots"},
+	{command: "clearsnapshot --all", rule: eachSSTable, once: true, covers: "WatchSnapshots"},
 
 	{statement: "CREATE INDEX classic ON k.t (a) USING 'legacy_local_table'", then: indexed("classic"), rule: linear, once: true, covers: "indexes.go schema.go"},
 	{statement: "SELECT * FROM k.t WHERE a = #"},
