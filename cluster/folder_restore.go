@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -137,9 +138,9 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	// run, and would wait for a newer schema. Tables that the snapshot lacks would also count as dropped.
 	err := errors.Join(vfs.WriteFile(fsys, smallfile.RestoreMark.Path(r.dir), mark), remove(fsys, r.path(manifest.RunName)), fsys.SyncDir(r.dir))
 	// Also remove the node's record of its past runs. The peers still remember those runs. From this mismatch the node will learn that it
-	// was restored and lacks rows.
+	// was restored and lacks rows. The snapshot also lacks the archived segments that an earlier restore has applied.
 	if err == nil && r.replaces() {
-		err = remove(fsys, smallfile.Life.Path(r.dir))
+		err = errors.Join(remove(fsys, smallfile.Life.Path(r.dir)), remove(fsys, r.path(archive.RestoredName)))
 	}
 	switch {
 	case err != nil:
@@ -202,6 +203,7 @@ func (n *Node) beginRestore(r *nodeRestore) error {
 	n.opts.Storage.Restored = true
 	switch log := n.opts.Log; {
 	case r.node != nil:
+		n.opts.Storage.RestoredFrom = r.node.Position
 		log.Warn("Restoring this node from a snapshot: its identity, the ring and the schema", slog.String("host_id", r.node.Log.Host.String()))
 	case r.anew:
 		log.Warn("Restoring the schema and the data of a snapshot into a new node, because it came without system.peers")
@@ -279,10 +281,10 @@ func (n *Node) restoreSchema(ctx context.Context, parcel []byte) error {
 
 // snapshotParcel returns the metadata that a snapshot of the given table must carry besides its rows. Only two system tables carry
 // metadata (see the functions localdata.NodeCarrier and localdata.SchemaCarrier). For all other tables the result is nil.
-func (n *Node) snapshotParcel(t *schema.Table) ([]byte, error) {
+func (n *Node) snapshotParcel(t *schema.Table, at *archive.Position) ([]byte, error) {
 	switch s := n.meta.State(); t.ID {
 	case localdata.NodeCarrier(s.Schema).ID:
-		return metadata.Save(n.opts.FS, path.Join(n.opts.Dir, metadataName), n.folder, n.self.ID, s)
+		return metadata.Save(n.opts.FS, path.Join(n.opts.Dir, metadataName), n.folder, n.self.ID, s, at)
 	case localdata.SchemaCarrier(s.Schema).ID:
 		x := savedSchema{Epoch: s.Schema.Epoch}
 		x.Changes = sliceutil.Append(x.Changes, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })

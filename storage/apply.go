@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/commitlog"
-	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sampler"
@@ -254,25 +251,4 @@ func (e *Engine) applyMakingRoom(ctx context.Context, ms []request.Mutation) err
 		}
 	}
 	return err
-}
-
-// Restore applies the writes in archived commit log segments, up to the given point in time, which is in Unix microseconds. See
-// archive.Restore.
-func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
-	if e.dir == "" {
-		return archive.RestoreStats{}, folder.ErrNoFiles
-	}
-	definition := func(id schema.UUID) *schema.Table {
-		if st := e.tables.Get(id); st != nil {
-			return st.Schema()
-		}
-		return nil
-	}
-	to := archive.Target{FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Apply: e.applyMakingRoom, Flush: e.Flush}
-	to.Admit, to.LateExpiry = e.hooks.Load().admit, e.root.KeepsLateExpiry()
-	to.AcceptGaps = e.opts.RestoreDespiteGaps
-	if e.archiver != nil { // the restore would take a segment that is still being copied into the same archive for a damaged one
-		e.archiver.CatchUp(ctx, true)
-	}
-	return archive.Restore(ctx, to, until, segments)
 }

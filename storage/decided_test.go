@@ -53,7 +53,7 @@ func TestDecidedWriteLargerThanSegment(t *testing.T) {
 			t.Fatal(err)
 		}
 		restored, _ := mustOpen(t, "/new", Options{FS: mem, SegmentSize: minSegment}, table)
-		if _, err := restored.Restore(t.Context(), math.MaxInt64, named(sliceutil.Map(names, func(name string) string { return path.Join("/backup", name) }))); err != nil {
+		if _, err := restored.Restore(t.Context(), pointAt(math.MaxInt64), nil, named(sliceutil.Map(names, func(name string) string { return path.Join("/backup", name) }))); err != nil {
 			t.Fatal(err)
 		}
 		if got := readAll(t, restored, everythingOf(table)); got != rows+2 {

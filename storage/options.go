@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/compaction"
@@ -97,6 +98,8 @@ type Options struct {
 	Archive func(ctx context.Context, path, name string) error
 	// RestoreDespiteGaps lets Engine.Restore go on although writes are missing between two archived segments.
 	RestoreDespiteGaps bool
+	// RestoredFrom is the position of the snapshot from which this start has restored the whole node, or nil if that is unknown.
+	RestoredFrom *archive.Position
 	// CDC configures change data capture; nil turns it off. If CDC.Dir is "", the changes go to cdc_raw in the engine's folder.
 	CDC   *cdc.Options
 	Feeds FeedOptions

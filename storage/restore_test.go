@@ -83,7 +83,7 @@ func TestArchiveAndRestore(t *testing.T) {
 	to, _ := mustOpen(t, "/new", Options{FS: mem, MemtableSpace: 1 << 20}, table)
 	restore := func(until int64) archive.RestoreStats {
 		t.Helper()
-		s, err := to.Restore(ctx, until, named(archived()))
+		s, err := to.Restore(ctx, pointAt(until), nil, named(archived()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,11 +118,13 @@ func TestArchiveAndRestore(t *testing.T) {
 	} else if _, err := f.WriteAt([]byte(strings.Repeat("notes ", 20)), 0); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := to.Restore(ctx, 1, named(archived())); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "notes.txt") {
+	if _, err := to.Restore(ctx, pointAt(1), nil, named(archived())); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "notes.txt") {
 		t.Errorf("a file that is not a segment: %v", err)
 	}
 	to.Close()
 }
+
+func pointAt(micros int64) archive.Point { return archive.Point{Until: micros, Time: micros} }
 
 // named iterates over file names.
 func named(names []string) iter.Seq2[string, error] {
@@ -168,13 +170,13 @@ func TestArchivedLateExpiry(t *testing.T) {
 		}
 
 		to, _ := mustOpen(t, "/new", Options{FS: mem}, table)
-		_, err := to.Restore(t.Context(), math.MaxInt64, named(names))
+		_, err := to.Restore(t.Context(), pointAt(math.MaxInt64), nil, named(names))
 		if refused := err != nil && strings.Contains(err.Error(), "storage_compatibility_mode: NONE"); refused != (mode == format.NoCompatibility) {
 			t.Errorf("a restore of the mode %v into a folder of format 1: %v", mode, err)
 		}
 		to.Close()
 		to, _ = mustOpen(t, "/new", Options{FS: mem, Compatibility: format.NoCompatibility}, table)
-		if _, err := to.Restore(t.Context(), math.MaxInt64, named(names)); err != nil {
+		if _, err := to.Restore(t.Context(), pointAt(math.MaxInt64), nil, named(names)); err != nil {
 			t.Fatal(err)
 		}
 		later := everythingOf(table)

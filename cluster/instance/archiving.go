@@ -58,7 +58,7 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node,
 		return nil
 	}
 	log.Info("Restoring archived segments of the commit log", slog.Any("directories", a.RestoreDirs))
-	s, err := node.Tables.RestoreLog(ctx, a.Until, archivedFiles(ctx, a, filepath.Join(cfg.DataDir, "restoring")))
+	s, err := node.Tables.RestoreLog(ctx, archive.Point{Until: a.Until, Time: a.Time()}, archivedFiles(ctx, a, filepath.Join(cfg.DataDir, "restoring")))
 	if damage, ok := errors.AsType[*archive.DamageError](err); ok {
 		advice := "The archive has no write before the damage"
 		if damage.Restorable > 0 {
@@ -73,7 +73,7 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node,
 		return fmt.Errorf("restore of archived segments: %w", err)
 	}
 	log.Info("Restored archived segments of the commit log", slog.Int("segments", s.Segments), slog.Int("mutations", s.Mutations),
-		slog.Int("later", s.Later), slog.Int("unknown_table", s.Unknown))
+		slog.Int("later", s.Later), slog.Int("unknown_table", s.Unknown), slog.Int("earlier", s.Earlier), slog.Int("abandoned", s.Abandoned))
 	if s.Skipped > 0 {
 		log.Warn("Some archived segments were restored to this time before: take restore_directories out of commitlog_archiving.properties",
 			slog.Int("segments", s.Skipped))

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -24,15 +25,17 @@ type Saved struct {
 	Version format.Version `json:"version"`
 	// Records holds the records of the log's file.
 	Records [][]byte `json:"records"`
+	// Position says where in the commit log the snapshot was taken. It is nil if the snapshot was not flushed, or is from an older version.
+	Position *archive.Position `json:"position,omitempty"`
 }
 
 // Save returns an encoded Saved record for a running node. It takes the path of the node's log file, and the node's state s.
-func Save(fsys vfs.FS, path string, folder *format.Folder, host schema.UUID, s *State) ([]byte, error) {
+func Save(fsys vfs.FS, path string, folder *format.Folder, host schema.UUID, s *State, at *archive.Position) ([]byte, error) {
 	state, err := s.encode()
 	if err != nil {
 		return nil, err
 	}
-	x := Saved{Records: [][]byte{(&disk{host: host}).identity(), append([]byte{recordState}, state...)}}
+	x := Saved{Position: at, Records: [][]byte{(&disk{host: host}).identity(), append([]byte{recordState}, state...)}}
 	// A single node saves its whole log, because it has no peer to get a log from.
 	if len(s.Topology.Nodes()) == 1 {
 		if x.Records, err = commitlog.ReadJournal(fsys, path); err != nil {

@@ -109,7 +109,7 @@ var allowedImports = map[string]string{
 		"cql/types parser planner planner/exec storage/merge storage/request storage/row storage/vfs storage/smallfile",
 	"cluster/internal/origin": "cluster/admin cluster/ring cql cql/schema internal/socket cql/token cql/types planner planner/exec storage/request " +
 		"storage/row",
-	"cluster": "cluster/admin cluster/feed cluster/foreign cluster/hint cluster/internal/atrest cluster/internal/ballots " +
+	"cluster": "storage/archive cluster/admin cluster/feed cluster/foreign cluster/hint cluster/internal/atrest cluster/internal/ballots " +
 		"cluster/internal/clock cluster/internal/coordinator cluster/internal/gossip cluster/internal/health cluster/internal/internode " +
 		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/loop cluster/internal/migrationbar " +
 		"cluster/internal/part/clients cluster/internal/part/clockwatch cluster/internal/part/feedhost cluster/internal/part/founding " +
@@ -223,7 +223,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/sampling":  "cluster/admin cql/schema storage/request storage/sampler internal/redact",
 	"cluster/internal/tracing":   "cluster/internal/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/internal/tableevents": "cluster/internal/autorepair cluster/internal/clock cluster/internal/coordinator cluster/ring " +
-		"cql/schema cql/token storage storage/answer storage/request storage/row storage/vfs",
+		"cql/schema cql/token storage storage/answer storage/archive storage/request storage/row storage/vfs",
 	"cluster/internal/autorepair": "cluster/ring cql/schema cql/token storage/compaction storage/merge storage/row",
 	"cluster/internal/handover": "cluster/admin cluster/internal/autorepair cluster/internal/coordinator cluster/metadata cluster/ring cql/schema " +
 		"cql/token storage",
@@ -245,7 +245,7 @@ var allowedImports = map[string]string{
 		"storage/compaction storage/request storage/row",
 	"cluster/admin":           "cql cql/audit cql/schema storage/cdc cql/statements",
 	"cluster/stream":          "cql/schema cql/token storage storage/compaction storage/sstable storage/transfer",
-	"cluster/metadata":        "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token storage/commitlog storage/format storage/vfs storage/smallfile",
+	"cluster/metadata":        "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token storage/archive storage/commitlog storage/format storage/vfs storage/smallfile",
 	"cluster/internal/loop":   "cluster/messaging",
 	"cluster/internal/seeds":  "",
 	"cluster/internal/gossip": "cluster/messaging",

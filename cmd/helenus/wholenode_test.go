@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/helenusdb/helenus/internal/harness"
 )
@@ -87,6 +88,51 @@ func TestWholeNodeFromSnapshot(t *testing.T) {
 
 	m.putBack(saved, "peers")
 	check("as another node", false)
+}
+
+// TestTwoRestoresFromOneArchive checks that an assembled node passes its truncations, its restores and the positions of its snapshots on
+// to a later restore.
+func TestTwoRestoresFromOneArchive(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	m, archive := newMachine(t), t.TempDir()
+	configure := func(text string) {
+		must(t, os.WriteFile(m.path("commitlog_archiving.properties"), []byte("archive_command=/bin/cp %path "+archive+"/%name\n"+text), 0o600))
+	}
+	snapshot := func() string {
+		saved := t.TempDir()
+		m.tool("snapshot -t s")
+		m.stop(t)
+		must(t, os.CopyFS(saved, os.DirFS(m.data)))
+		m.up()
+		return saved
+	}
+	restore := func(saved, settings string, want ...int) {
+		t.Helper()
+		m.stop(t)
+		m.putBack(saved, "")
+		configure(settings)
+		m.up()
+		m.expect(settings, "SELECT c FROM ks.t", want...)
+	}
+	now := func() string {
+		return "restore_directories=" + archive + "\nrestore_point_in_time=" + time.Now().UTC().Format("2006:01:02 15:04:05.000000")
+	}
+	configure("")
+	m.up(firstRow...)
+	first := snapshot()
+	m.run("TRUNCATE ks.t", "INSERT INTO ks.t (k, c) VALUES (1, 2)")
+	beforeMistake := now()
+	m.run("DELETE FROM ks.t WHERE k = 1")
+	restore(first, beforeMistake, 2)
+	restore(first, beforeMistake, 2)
+	m.run("INSERT INTO ks.t (k, c) VALUES (1, 3)")
+	restore(first, now(), 2, 3)
+	restore(first, "", 1) // the archive cannot know of this restore, but the next snapshot does
+	second := snapshot()
+	m.run("INSERT INTO ks.t (k, c) VALUES (1, 4)")
+	restore(second, now(), 1, 4)
+	m.stop(t)
 }
 
 // TestLastWritesAreArchived restores a lost disk from a snapshot and from the archive of a log that never filled a segment.

@@ -40,7 +40,7 @@ func TestSharedArchive(t *testing.T) {
 	a, b := segmentsOf(t, mem, "/a"), segmentsOf(t, mem, "/b")
 	for _, lost := range slices.Concat(a, b, []string{"nothing"}) {
 		var said strings.Builder
-		r := restore{to: Target{FS: mem, Log: slog.New(slog.NewTextHandler(&said, nil))}, until: math.MaxInt64}
+		r := restore{to: Target{FS: mem, Log: slog.New(slog.NewTextHandler(&said, nil))}, goal: Point{math.MaxInt64, math.MaxInt64}}
 		err := r.verify(t.Context(), func(yield func(string, error) bool) {
 			for _, name := range []string{a[0], b[0], a[1], b[1], a[2], b[2]} {
 				if name != lost && !yield(name, nil) {

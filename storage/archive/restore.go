@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -22,18 +23,28 @@ import (
 
 // Target is the engine that a restore writes to.
 type Target struct {
-	FS    vfs.FS
-	Dir   string
-	Log   *slog.Logger
-	Table func(schema.UUID) *schema.Table // nil for an unknown table
-	Apply func(context.Context, []request.Mutation) error
-	Flush func(ctx context.Context, tables ...schema.UUID) error
+	FS     vfs.FS
+	Dir    string
+	Log    *slog.Logger
+	Table  func(schema.UUID) *schema.Table // nil for an unknown table
+	Tables []*schema.Table
+	Apply  func(context.Context, []request.Mutation) error
+	Flush  func(ctx context.Context, tables ...schema.UUID) error
 	// Admit returns an error if a table must not get rows now. The restore ends with that error.
 	Admit func(*schema.Table) error
 	// LateExpiry is true if the engine can store expiry times after 2038.
 	LateExpiry bool
 	// AcceptGaps lets the restore go on although writes are missing between two segments.
 	AcceptGaps bool
+
+	// Events may be nil. Snapshot is the position of the snapshot that the node has just been restored from, or nil.
+	Events   Events
+	Snapshot *Position
+	// OwnLog is the identity of the engine's commit log.
+	OwnLog uint32
+	// Newest returns the greatest timestamp in a table.
+	Newest   func(schema.UUID) int64
+	Truncate func(schema.UUID) error
 }
 
 // RestoreStats reports the results of a restore.
@@ -43,16 +54,20 @@ type RestoreStats struct {
 	// Mutations counts the mutations that were applied. Later counts the mutations that were skipped because they come after the point in
 	// time, and Unknown counts the mutations for tables that do not exist.
 	Mutations, Later, Unknown int
-	TornBytes                 int
+	// Earlier counts the mutations that precede the snapshot or a truncation, and Abandoned those that an earlier restore has left out.
+	Earlier, Abandoned int
+	TornBytes          int
 }
 
-// restoredName is the name of a journal in the engine's folder. The journal has one record for each segment that Restore has finished,
+// RestoredName is the name of a journal in the engine's folder. The journal has one record for each segment that Restore has finished,
 // together with the point in time of that restore.
 //
 // The journal is always written whole. Its first and last records are restoredFence, so that a journal that was cut short can be
 // recognized. If a shortened journal were trusted, old segments would be restored again, and deleted rows would come back. Older versions
 // wrote no fences, and they read a fence as the record of an unknown segment.
-const restoredName, restoredFence = "restored.journal", "-"
+const RestoredName = "restored.journal"
+
+const restoredFence = "-"
 
 // readRestored returns the records of the journal of restored segments, without the fence records at its ends.
 func readRestored(fsys vfs.FS, name string) (marks []string, err error) {
@@ -93,22 +108,28 @@ func writeRestored(fsys vfs.FS, name string, marks []string) error {
 // from any node, and those of one node should come in the order of their names. Each segment is read before the next is requested.
 // Restore goes through the segments twice. If one is damaged or missing before the point in time, it applies nothing and returns a *DamageError.
 //
-// The parameter "until" is the point in time to restore to, in Unix microseconds. A mutation with any later timestamp is skipped, so
-// math.MaxInt64 skips none. Existing data stays, and the later timestamp wins. Deleted data returns if its tombstone was purged.
+// A mutation with any timestamp after the goal is skipped, and so is one that does not lead to the goal (see timeline). Existing data stay,
+// unless their table was emptied between their time and the goal. The later timestamp wins.
 //
 // Nobody should write during a restore. A successful restore records its segments, and a repeated restore to the same time skips them.
 // After an error, Restore can be called again.
 //
 // Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.maybeRestoreArchive, CommitLogReplayer.pointInTimeExceeded.
-func Restore(ctx context.Context, to Target, until int64, segments iter.Seq2[string, error]) (RestoreStats, error) {
-	r := restore{to: to, until: until}
-	journal := path.Join(to.Dir, restoredName)
+func Restore(ctx context.Context, to Target, goal Point, segments iter.Seq2[string, error]) (RestoreStats, error) {
+	r := restore{to: to, goal: goal, unknown: map[schema.UUID]bool{}}
+	journal := path.Join(to.Dir, RestoredName)
 	var err error
 	if r.done, err = readRestored(to.FS, journal); err != nil {
 		return r.stats, err
 	}
+	r.repeated = slices.ContainsFunc(r.done, func(mark string) bool { return strings.HasPrefix(mark, fmt.Sprint(goal.Until, " ")) })
 	if err := r.verify(ctx, segments); err != nil {
 		return r.stats, err
+	}
+	if !r.repeated && len(r.places) > 0 {
+		if err := r.rewind(); err != nil {
+			return r.stats, err
+		}
 	}
 	for name, err := range segments {
 		if err == nil {
@@ -121,6 +142,7 @@ func Restore(ctx context.Context, to Target, until int64, segments iter.Seq2[str
 	if len(r.marks) == 0 {
 		return r.stats, nil
 	}
+	r.warnOfOmissions()
 	if err := to.Flush(ctx); err != nil {
 		return r.stats, err
 	}
@@ -129,8 +151,15 @@ func Restore(ctx context.Context, to Target, until int64, segments iter.Seq2[str
 
 // restore is the state of one restore.
 type restore struct {
-	to    Target
-	until int64
+	to   Target
+	goal Point
+	line *timeline
+	// places holds the place of each segment's first record.
+	places map[commitlog.ArchivedSegment]place
+	// repeated says that the node has finished a restore to the same point before.
+	repeated bool
+	// unknown holds the ids of the tables that the archive has writes for, and that the node lacks.
+	unknown map[schema.UUID]bool
 	// The list "done" identifies the segments that earlier restores have applied. The list "marks" identifies the segments that this
 	// restore has applied.
 	done, marks []string
@@ -143,14 +172,18 @@ type restore struct {
 func (r *restore) segment(ctx context.Context, name string) error {
 	fsys := r.to.FS
 	s, err := commitlog.ReadSegment(fsys, name, func(commitlog.Record) error { return nil })
-	mark := r.mark(s)
+	first, verified := r.places[s]
 	switch {
 	case err != nil && !isUnreadable(name, err):
 		return err
-	case slices.Contains(r.done, mark):
+	case r.isDone(s):
 		r.stats.Skipped++
 		return nil
-	case err == nil && s.Torn == 0:
+	case err == nil && !verified && s.Log == r.to.OwnLog: // the node has archived it during this restore
+		return nil
+	case err == nil && s.Torn == 0 && verified:
+	case err == nil && s.Torn == 0: // another node has added it to a shared archive meanwhile
+		first = r.line.add(s, 0, segmentEvents{})
 	case !slices.Contains(r.damaged, name):
 		return fmt.Errorf("%s has changed during the restore: %w", name, commitlog.ErrCorrupt)
 	default:
@@ -161,12 +194,12 @@ func (r *restore) segment(ctx context.Context, name string) error {
 	}
 	r.stats.Segments++
 	r.stats.TornBytes += s.Torn
-	r.marks = append(r.marks, mark)
+	r.marks = append(r.marks, r.mark(s))
 	_, err = commitlog.ReadSegment(fsys, name, func(rec commitlog.Record) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := r.record(ctx, rec); err != nil {
+		if err := r.record(ctx, rec, place{first.log, first.segment, rec.Sequence}); err != nil {
 			return fmt.Errorf("%s, offset %d: %w", name, rec.Offset, err)
 		}
 		return nil
@@ -174,38 +207,53 @@ func (r *restore) segment(ctx context.Context, name string) error {
 	return err
 }
 
-// decode returns the mutations of a commit log record.
-func (r *restore) decode(rec commitlog.Record) ([]request.Mutation, error) {
-	hasTrailer := false
-	ms, err := request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
-		hasTrailer = id == notice.Trailer.ID
+// isDone reports whether an earlier restore to the same point has dealt with a segment. Whatever the node itself has logged since such a
+// restore is either later than the point, or a copy of a restored write.
+func (r *restore) isDone(s commitlog.ArchivedSegment) bool {
+	return slices.Contains(r.done, r.mark(s)) || r.repeated && s.Log == r.to.OwnLog && s.Created > r.goal.Time
+}
+
+// decode returns the mutations of a commit log record, and the ids of their tables.
+func (r *restore) decode(rec commitlog.Record) (ms []request.Mutation, ids []schema.UUID, err error) {
+	ms, err = request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
+		ids = append(ids, id)
 		return r.to.Table(id)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", err, commitlog.ErrCorrupt)
+		return nil, nil, fmt.Errorf("%w: %w", err, commitlog.ErrCorrupt)
 	}
-	if hasTrailer {
+	if len(ids) > 0 && ids[len(ids)-1] == notice.Trailer.ID {
 		ms = ms[:len(ms)-1]
 	}
-	return ms, nil
+	return ms, ids, nil
 }
 
-// record applies the mutations of a commit log record. It skips mutations that are later than the restore's point in time.
-func (r *restore) record(ctx context.Context, rec commitlog.Record) error {
-	ms, err := r.decode(rec)
+// record applies the mutations of a commit log record. It skips those that do not lead from the node's present data to the goal.
+func (r *restore) record(ctx context.Context, rec commitlog.Record, at place) error {
+	ms, ids, err := r.decode(rec)
 	if err != nil {
 		return err
 	}
 	keep := ms[:0]
 	for i := range ms {
 		m := &ms[i]
+		if r.line.inSnapshot(at, ids[i]) || r.line.emptied(at, ids[i]) {
+			r.stats.Earlier++
+			continue
+		}
 		if m.Table == nil {
 			r.stats.Unknown++
+			r.unknown[ids[i]] = true
 			continue
 		}
 		timestamp, expiresLate := timesOf(m)
-		if timestamp > r.until {
+		limit, leads := r.line.limit(at, ids[i])
+		if timestamp > r.goal.Until || !leads {
 			r.stats.Later++
+			continue
+		}
+		if timestamp > limit.Until {
+			r.stats.Abandoned++
 			continue
 		}
 		if expiresLate && !r.to.LateExpiry {

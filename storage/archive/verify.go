@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/crypt"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -46,44 +47,47 @@ func isUnreadable(name string, err error) bool {
 }
 
 // verify reads all segments before any is applied, because a write that was applied cannot be taken back for a restore to an earlier time.
-// It returns a *DamageError for the earliest damage, unless that lies after the restore's point in time.
+// It returns a *DamageError for the earliest damage, unless that lies after the restore's point in time. It also builds the timeline.
 func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error]) error {
-	var earliest *DamageError
-
+	var damages []placed[*DamageError]
 	var previousName string
+	var at place
+	unnamed := logID(-1)
+	r.line, r.places = newTimeline(r.goal), map[commitlog.ArchivedSegment]place{}
 	logs := chains{}
 	c := logs.of(commitlog.ArchivedSegment{})
-	note := func(d *DamageError) {
-		if earliest == nil || d.Restorable < earliest.Restorable {
-			earliest = d
-		}
-	}
+	note := func(d *DamageError) { damages = append(damages, placed[*DamageError]{d, at}) }
 	for name, err := range segments {
 		if err = cmp.Or(err, ctx.Err(), crypt.Explain(r.to.FS, name)); err != nil {
 			return err
 		}
 		if filepath.Base(name) <= previousName { // the archive of another node begins, and older versions do not name their logs
-			logs.forgetUnnamed(r.to.Log, r.until)
+			logs.forgetUnnamed(r.to.Log, r.goal.Until)
+			unnamed--
 			c = logs.of(commitlog.ArchivedSegment{})
 		}
 		restorable := row.NoTimestamp
+		var found segmentEvents
 		s, err := commitlog.ReadSegment(r.to.FS, name, func(rec commitlog.Record) error {
-			if at := r.timeOf(rec); at != row.NoTimestamp {
-				restorable = at - 1 // the next write may have the same timestamp
+			ms, _, _ := r.decode(rec) // applying the record reports a failure
+			if timestamp := timeOf(ms); timestamp != row.NoTimestamp {
+				restorable = timestamp - 1 // the next write may have the same timestamp
 			}
+			found.collect(r.to.Events, ms, rec.Sequence)
 			return nil
 		})
 		if err != nil && !isUnreadable(name, err) {
 			return err
 		}
 		if err == nil { // a segment without a header is taken to follow the one before it
-			c = logs.of(s)
+			c, at = logs.of(s), r.line.add(s, unnamed, found)
+			r.places[s] = at
 		}
 		before := c.restorable
 		if restorable != row.NoTimestamp {
 			c.restorable = restorable
 		}
-		needed := !slices.Contains(r.done, r.mark(s))
+		needed := !r.isDone(s)
 		if needed && (err != nil || s.Torn > 0) {
 			r.damaged = append(r.damaged, name)
 			note(&DamageError{Segment: name, Restorable: c.restorable})
@@ -97,17 +101,22 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 			note(&DamageError{Segment: name, Missing: true, Restorable: before})
 		}
 	}
-	if earliest != nil && r.until > earliest.Restorable {
-		return earliest
+	r.line.finish()
+	r.placeSnapshot()
+	// Damage on a branch that an earlier restore has abandoned does no harm, unless some table has stayed on that branch.
+	damages = slices.DeleteFunc(damages, func(d placed[*DamageError]) bool {
+		return r.goal.Until <= d.event.Restorable || !d.event.Missing && r.line.abandoned(d.place, d.event.Restorable)
+	})
+	if len(damages) > 0 {
+		return slices.MinFunc(damages, func(a, b placed[*DamageError]) int { return cmp.Compare(a.event.Restorable, b.event.Restorable) }).event
 	}
-	logs.warnOfEnds(r.to.Log, r.until)
+	logs.warnOfEnds(r.to.Log, r.goal.Until)
 	return nil
 }
 
 // timeOf returns the timestamp of a client's write in a record, or row.NoTimestamp. The node's own tables are left out, because their
 // timestamps may have another unit than those of the clients.
-func (r *restore) timeOf(rec commitlog.Record) int64 {
-	ms, _ := r.decode(rec) // applying the record reports a failure
+func timeOf(ms []request.Mutation) int64 {
 	for i := range ms {
 		if t := ms[i].Table; t != nil && !schema.IsSystem(t.Keyspace) {
 			at, _ := timesOf(&ms[i])
@@ -119,5 +128,5 @@ func (r *restore) timeOf(rec commitlog.Record) int64 {
 
 // mark returns the record of the journal which says that a segment was restored to this restore's point in time.
 func (r *restore) mark(s commitlog.ArchivedSegment) string {
-	return fmt.Sprintf("%d %016x %d %d", r.until, s.ID, s.Created, s.Records)
+	return fmt.Sprintf("%d %016x %d %d", r.goal.Until, s.ID, s.Created, s.Records)
 }

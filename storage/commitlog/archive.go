@@ -34,6 +34,9 @@ func (l *Log) Closed(after uint64) []Segment {
 	return out
 }
 
+// Identity returns the number by which the segments of this log differ from those of other logs. Call it after the replay.
+func (l *Log) Identity() uint32 { return l.identity }
+
 // Cut makes the next record begin a new segment. The current one is closed when that record is synced.
 func (l *Log) Cut() {
 	l.mu.Lock()

@@ -34,6 +34,14 @@ type Archiving struct {
 
 const pointLayout = "2006:01:02 15:04:05"
 
+// Time returns restore_point_in_time in Unix microseconds, or math.MaxInt64 if it is not set.
+func (a *Archiving) Time() int64 {
+	if a.point.IsZero() {
+		return math.MaxInt64
+	}
+	return a.point.UnixMicro()
+}
+
 // PointOf returns the value of restore_point_in_time that stands for the timestamp of a write.
 func (a *Archiving) PointOf(timestamp int64) string {
 	return time.UnixMicro(timestamp * max(a.unit, 1)).UTC().Format(pointLayout + ".000000")
@@ -85,7 +93,7 @@ func (a *Archiving) Set(key, value string) error {
 			return fmt.Errorf("precision: expected MICROSECONDS, MILLISECONDS or SECONDS, not %q", value)
 		}
 	case "snapshot_commitlog_position":
-		return errors.New("snapshot_commitlog_position is not supported: snapshots do not record commit log positions")
+		return errors.New("snapshot_commitlog_position is not supported: leave it out, because a snapshot of all keyspaces carries its own position")
 	default:
 		return fmt.Errorf("unknown setting %q", key)
 	}

@@ -57,6 +57,8 @@ const (
 	olderPeer Kind = "older peer"
 	// restored says by its presence that an operator may have replaced the table's files since its last repair.
 	restored Kind = "restored"
+	// forked holds the JSON of an archive.Fork: a restore has returned the node to a point in time. The record has the zero table id.
+	forked Kind = "forked"
 	// repaired is the kind that holds a table's repairs, as the JSON of a []autorepair.Repaired.
 	repaired Kind = "repaired"
 	// pinned is the kind that says which tombstones of a table wait for a further repair, as the JSON of a []autorepair.Pin.
@@ -116,7 +118,12 @@ type Records map[Kind]immutable.Map[schema.UUID, string]
 
 // Millis returns the time of a table's last event of a kind, in milliseconds, or 0 if there is none.
 func (f Records) Millis(kind Kind, table schema.UUID) int64 {
-	if b := []byte(f[kind].At(table)); len(b) >= 8 {
+	return millisOf([]byte(f[kind].At(table)))
+}
+
+// millisOf returns the time at the end of a record's value, or 0.
+func millisOf(b []byte) int64 {
+	if len(b) >= 8 {
 		return int64(binary.BigEndian.Uint64(b[len(b)-8:]))
 	}
 	return 0

@@ -22,8 +22,13 @@ import (
 
 // RestoreLog replays archived commit log segments (see storage.Engine.Restore). The node must not serve clients before RestoreLog has
 // returned.
-func (ops *Service) RestoreLog(ctx context.Context, until int64, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
-	return ops.opts.Engine.Restore(ctx, until, segments)
+func (ops *Service) RestoreLog(ctx context.Context, goal archive.Point, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
+	events := tableevents.Archived{Log: ops.opts.Events}
+	stats, err := ops.opts.Engine.Restore(ctx, goal, events, segments)
+	if err == nil && stats.Mutations > 0 {
+		err = events.TakeOver(ctx)
+	}
+	return stats, err
 }
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.

@@ -29,6 +29,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -64,8 +65,8 @@ type Options struct {
 	Damaged func(error) `nil:"if the policy lets the node go on"`
 	// ImportSource returns the path by which the engine knows a folder that an operator has named.
 	ImportSource func(dir string) (string, error)
-	// Parcel returns the metadata that a snapshot of a table must carry besides its rows, or nil.
-	Parcel func(t *schema.Table) ([]byte, error)
+	// Parcel returns the metadata that a snapshot of a table must carry besides its rows, or nil. The position may be nil.
+	Parcel func(t *schema.Table, at *archive.Position) ([]byte, error)
 	// SchemaAfterChange waits until the node has applied the schema change that it is working on.
 	SchemaAfterChange func() *schema.Snapshot
 

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/pulse"
+	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/snapshot"
 )
 
@@ -25,7 +26,11 @@ type SnapshotOptions struct {
 // Snapshot implements admin.Snapshotter.
 func (ops *Service) Snapshot(ctx context.Context, tag string, skipFlush bool, ttl time.Duration, tables []*schema.Table) error {
 	o := ops.opts.Store.SnapshotOptions(ttl)
-	o.SkipFlush, o.Parcel = skipFlush, ops.opts.Parcel
+	var position *archive.Position
+	o.SkipFlush, o.Parcel = skipFlush, func(t *schema.Table) ([]byte, error) { return ops.opts.Parcel(t, position) }
+	if carrier := localdata.NodeCarrier(ops.opts.Cluster.Schema()).ID; !skipFlush && slices.Contains(localdata.IDs(tables), carrier) {
+		position = ops.opts.Engine.Position(localdata.IDs(tables))
+	}
 	// The system tables that carry the node's metadata are snapshotted last. The schema in the snapshot then has every column that occurs
 	// in the snapshot's rows.
 	tables = slices.Clone(tables)

@@ -1,0 +1,53 @@
+package storage
+
+import (
+	"context"
+	"iter"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/archive"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// Restore applies the writes in archived commit log segments, up to the given point in time. See archive.Restore. If "events" is nil, the
+// restore knows nothing of truncations and of earlier restores.
+func (e *Engine) Restore(ctx context.Context, goal archive.Point, events archive.Events, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
+	if e.dir == "" {
+		return archive.RestoreStats{}, folder.ErrNoFiles
+	}
+	definition := func(id schema.UUID) *schema.Table {
+		if st := e.tables.Get(id); st != nil {
+			return st.Schema()
+		}
+		return nil
+	}
+	to := archive.Target{
+		FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Tables: e.Tables(), Apply: e.applyMakingRoom, Flush: e.Flush,
+		Admit: e.hooks.Load().admit, LateExpiry: e.root.KeepsLateExpiry(), AcceptGaps: e.opts.RestoreDespiteGaps,
+		Events: events, Snapshot: e.opts.RestoredFrom, OwnLog: e.log.Identity(), Newest: e.MaxTimestamp,
+		Truncate: func(id schema.UUID) error { return e.Truncate(id, nil) },
+	}
+	if e.archiver != nil { // the restore would take a segment that is still being copied into the same archive for a damaged one
+		e.archiver.CatchUp(ctx, true)
+	}
+	return archive.Restore(ctx, to, goal, segments)
+}
+
+// Position returns the position of a snapshot of the given tables, which the caller must flush after this call. It returns nil if the
+// commit log cannot be synced, because a crash could then give the same sequence numbers to other writes.
+func (e *Engine) Position(tables []schema.UUID) *archive.Position {
+	if e.log == nil {
+		return nil
+	}
+	p := &archive.Position{Log: e.log.Identity(), Time: time.Now().UnixMicro(), Newest: map[schema.UUID]int64{}}
+	p.Sequence = e.tables.FlushedUpTo(func() []*table.Store { return nil }) // the last record that has reached the memtables
+	for _, id := range tables {
+		p.Newest[id] = e.MaxTimestamp(id)
+	}
+	if e.log.Sync() != nil {
+		return nil
+	}
+	return p
+}
