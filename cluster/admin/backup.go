@@ -58,6 +58,8 @@ type Layout struct {
 	Schema [][]byte `json:"schema"`
 	// Spans maps each keyspace to the token ranges that the node replicates, in token order.
 	Spans map[string][]Span `json:"spans"`
+	// Intact has an entry for each table in which the node has lost rows. The entry lists the parts of the node's Spans that are whole.
+	Intact map[schema.UUID][]Span `json:"intact,omitempty"`
 	// LateExpiry says that the node can store expiry times after 2038.
 	LateExpiry bool `json:"late_expiry,omitempty"`
 	// Encrypted says that the node encrypts its files.
@@ -295,6 +297,8 @@ var NoteBackupVerb = declare[BackupNote, Nothing]("notebackup", undrained)
 type BackupNote struct {
 	// Snapshot is the time of the backup's snapshot. It is zero if the backup lacks some of the cluster's data.
 	Snapshot time.Time `json:"snapshot,omitzero"`
+	// Partial names the keyspaces and tables of which the backup may lack rows.
+	Partial []string `json:"partial,omitempty"`
 	// Key is the name of the backup's key, or "" if the backup is plain.
 	Key string `json:"key,omitempty"`
 }

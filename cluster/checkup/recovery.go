@@ -20,6 +20,8 @@ type Recovery struct {
 	UncheckedTokens []string `json:"unchecked_tokens,omitempty"`
 	// BackupAge is the age in seconds of the last complete backup. It is nil if the node knows of none.
 	BackupAge *int64 `json:"backup_age,omitempty"`
+	// BackupLacks names keyspaces and tables of which a later, partial backup may lack rows.
+	BackupLacks []string `json:"backup_lacks,omitempty"`
 }
 
 func starts(c *Cluster) (found []admin.Finding) {
@@ -50,8 +52,23 @@ const backupCheck = "backup"
 // oldBackup is the age from which the last backup counts as too old. It leaves a weekly backup a day to finish.
 const oldBackup = 8 * 24 * time.Hour
 
-// backups always has a finding if there is a backup, so that the report shows its age.
-func backups(c *Cluster) []admin.Finding {
+func backups(c *Cluster) []admin.Finding { return append(backupAge(c), partialBackup(c)...) }
+
+// partialBackup counts as safe, because the age of the last complete backup decides, and other checks report the lost and owed rows.
+func partialBackup(c *Cluster) []admin.Finding {
+	for _, n := range c.answered() {
+		if names := n.Facts.Recovery.BackupLacks; len(names) > 0 {
+			return []admin.Finding{{
+				Verdict: admin.Safe, Problem: fmt.Sprintf("The newest backup that node %s knows of is partial: it may lack rows of %s.", n.Address, inWords(names)),
+				Fix: "Keep the older backups. Make a new one when no rows are lost, owed or being migrated.",
+			}}
+		}
+	}
+	return nil
+}
+
+// backupAge always has a finding if there is a complete backup, so that the report shows its age.
+func backupAge(c *Cluster) []admin.Finding {
 	var ages []int64
 	for _, n := range c.answered() {
 		if age := n.Facts.Recovery.BackupAge; age != nil {

@@ -12,6 +12,8 @@ func TestRecovery(t *testing.T) {
 	expect(t, c, "backup", "is 9 days old")
 	c.Nodes[1].Facts.Recovery.BackupAge = new(int64(3 * 3600))
 	expect(t, c, "", "{ok The last complete backup is 3 hours old")
+	c.Nodes[1].Facts.Recovery.BackupLacks = []string{"ks.t"}
+	expect(t, c, "", "is partial: it may lack rows of ks.t.")
 	c.Nodes[2].Facts.Recovery = Recovery{}
 	expect(t, c, "", "{unknown Not checked on n3: its version")
 	c.Nodes[2].Facts.Recovery = Recovery{Start: admin.Unsafe, Reason: "sealed"}

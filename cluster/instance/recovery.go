@@ -151,7 +151,7 @@ func checkExpiry(port string, s *certs.Store) error {
 }
 
 func (r *recovery) facts(ctx context.Context) checkup.Recovery {
-	f := checkup.Recovery{Start: admin.Safe, BackupAge: r.backups.Age()}
+	f := checkup.Recovery{Start: admin.Safe, BackupAge: r.backups.Age(), BackupLacks: r.backups.Partial()}
 	if err := r.starts.Now(ctx); errors.Is(err, rehearsal.ErrUnknown) {
 		f.Start, f.Reason = admin.Unknown, err.Error()
 	} else if err != nil {

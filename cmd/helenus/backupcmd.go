@@ -157,7 +157,7 @@ func backupCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if fmt.Fprintf(bar, "Backup %s is complete: %v\n", o.Name, o.Report); keep == 0 {
+		if fmt.Fprintf(bar, "Backup %s is %s: %v\n", o.Name, m.State(), o.Report); keep == 0 {
 			return nil
 		}
 		return backup.Prune(ctx, s, m, int(keep), o.Report)
@@ -182,13 +182,7 @@ func listBackups(ctx context.Context, cmd *cobra.Command, s backup.Store) error 
 	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "Name\tSnapshot\tState\tNodes\tSSTables\tSize\tCluster")
 	for _, m := range all {
-		state := "incomplete"
-		if m.Complete && len(m.Partial) > 0 {
-			state = "partial"
-		} else if m.Complete {
-			state = "complete"
-		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\t%q\n", m.Name, m.Created.Format(time.RFC3339), state, len(m.Spans), len(m.SSTables), progressbar.Bytes(m.Size()), m.Cluster)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\t%q\n", m.Name, m.Created.Format(time.RFC3339), m.State(), len(m.Spans), len(m.SSTables), progressbar.Bytes(m.Size()), m.Cluster)
 	}
 	return errors.Join(err, w.Flush())
 }
@@ -207,7 +201,7 @@ func verifyBackupCommand() *cobra.Command {
 		if err = backup.Verify(ctx, s, m, defaultJobs); err == nil {
 			fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is intact: %d SSTables, %s\n", m.Name, len(m.SSTables), progressbar.Bytes(m.Size()))
 		}
-		if warning := m.PartialWarning(m.Keyspaces); warning != "" {
+		for _, warning := range m.Warnings() {
 			fmt.Fprintln(cmd.OutOrStdout(), warning)
 		}
 		return err

@@ -12,12 +12,16 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // The file names the last maxKeys keys, and each name has at most maxKeyName bytes.
 const maxKeys, maxKeyName = 20, 64
+
+// The file names at most maxPartial keyspaces or tables, and each name has at most maxPartialName bytes.
+const maxPartial, maxPartialName = 5, 100
 
 // Record is what a node knows of its backups. It is safe for concurrent use.
 type Record struct {
@@ -32,6 +36,8 @@ type Record struct {
 type state struct {
 	Snapshot time.Time `json:"snapshot,omitzero"`
 	Keys     []string  `json:"keys,omitempty"`
+	// Partial is admin.BackupNote.Partial of the last partial backup, until a complete one follows.
+	Partial []string `json:"partial,omitempty"`
 }
 
 // Open reads the record in a data folder, which is "" for a node in memory. A file that cannot be read counts as no backup.
@@ -64,6 +70,9 @@ func (r *Record) Note(n admin.BackupNote) error {
 	if n.Snapshot.After(s.Snapshot) || !n.Snapshot.IsZero() && s.Snapshot.After(time.Now()) {
 		s.Snapshot = n.Snapshot
 	}
+	if len(n.Partial) > 0 || !n.Snapshot.IsZero() {
+		s.Partial = sliceutil.Map(n.Partial[:min(len(n.Partial), maxPartial)], func(name string) string { return name[:min(len(name), maxPartialName)] })
+	}
 	if n.Key != "" && !slices.Contains(s.Keys, n.Key) {
 		s.Keys = slices.Concat(s.Keys[max(len(s.Keys)+1-maxKeys, 0):], []string{n.Key})
 	}
@@ -82,6 +91,9 @@ func (r *Record) Age() *int64 {
 	}
 	return new(max(int64(time.Since(at).Seconds()), 0))
 }
+
+// Partial returns some of the keyspaces and tables that the newest backup may lack rows of. The caller must not change the result.
+func (r *Record) Partial() []string { return r.state.Load().Partial }
 
 // Keys returns the names of the keys that backups were encrypted with. The caller must not change the result.
 func (r *Record) Keys() []string { return r.state.Load().Keys }

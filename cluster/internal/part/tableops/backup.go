@@ -52,7 +52,35 @@ func (ops *Service) Layout() admin.Layout {
 			l.Spans[name] = ops.ownSpans(p)
 		}
 	}
+	if ops.opts.Gaps.Any() {
+		l.Intact = map[schema.UUID][]admin.Span{}
+		for _, t := range ops.opts.Engine.Tables() {
+			if lost, p := ops.opts.Gaps.Of(t), s.Placements.Of(t.Keyspace); len(lost) > 0 && p != nil {
+				l.Intact[t.ID] = ops.intactSpans(p, lost)
+			}
+		}
+	}
 	return l
+}
+
+// intactSpans returns the token ranges that this node replicates, without those in which it has lost rows.
+func (ops *Service) intactSpans(p *ring.Placement, lost token.Ranges) []admin.Span {
+	by := ops.opts.Partitioner
+	var own []token.Range
+	for _, s := range p.Spans() {
+		if r := s.Range(by); r.Start != r.End && ring.Has(s.Replicas, ops.opts.Self.ID) { // equal ends would mean the whole ring
+			own = append(own, r)
+		}
+	}
+	return sliceutil.Map(token.Union(by, own...).Without(token.Union(by, lost...)), func(r token.Range) (span admin.Span) {
+		if r.Start != by.Min() {
+			span.Start = new(by.Format(r.Start))
+		}
+		if r.End != by.Max() {
+			span.End = new(by.Format(r.End))
+		}
+		return span
+	})
 }
 
 func (ops *Service) ownSpans(p *ring.Placement) []admin.Span {

@@ -77,10 +77,8 @@ func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, err
 	if err := errors.Join(s.Delete(ctx, m.key(startedFile)), c.clearSnapshot(ctx, m)); err != nil {
 		o.Report.printf("Warning: the backup is complete, but cleaning up failed: %v", err)
 	}
-	m.warnOfPartial(o.Report, m.Keyspaces)
-	if len(m.Owed) > 0 {
-		o.Report.printf("Warning: the backup may lack the rows of %s that nodetool status shows as owed", strings.Join(m.Owed, ", "))
-	}
+	m.Complete = true
+	o.Report.warnOf(m.lacks(m.Keyspaces))
 	if err := c.noteBackup(ctx, s, m); err != nil {
 		o.Report.printf("Warning: the backup is complete, but not every node has recorded its time: %v", err)
 	}
@@ -91,16 +89,25 @@ func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, err
 func (c *Cluster) noteBackup(ctx context.Context, s Store, m *Manifest) error {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	note := admin.BackupNote{Snapshot: m.Created}
+	note := admin.BackupNote{Partial: m.partialIn()}
+	if len(note.Partial) == 0 {
+		note.Snapshot = m.Created
+	}
 	_, note.Key = wholeStore(s)
 	for _, spans := range m.Spans {
 		for name := range spans {
-			if len(m.Partial) > 0 || !schema.IsSystem(name) && !slices.Contains(m.Keyspaces, name) {
+			if !schema.IsSystem(name) && !slices.Contains(m.Keyspaces, name) {
 				note.Snapshot = time.Time{}
 			}
 		}
 	}
-	return c.each(func(_ int, n *node) error { return n.Call(ctx, admin.NoteBackupVerb.Name, note, nil) })
+	return c.each(func(_ int, n *node) error {
+		err := n.Call(ctx, admin.NoteBackupVerb.Name, note, nil)
+		if err != nil && len(note.Partial) > 0 { // version 0.2.0 refuses that field, but must still record the key
+			err = n.Call(ctx, admin.NoteBackupVerb.Name, admin.BackupNote{Key: note.Key}, nil)
+		}
+		return err
+	})
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
@@ -133,7 +140,10 @@ func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, r
 			err = nil
 		} else if err == nil {
 			m.notePartial(ctx, c)
-			if err = announce(ctx, s, m); err == nil {
+			if err = m.noteLacks(c); err == nil {
+				err = announce(ctx, s, m)
+			}
+			if err == nil {
 				err = putJSON(ctx, s, m.key(startedFile), m)
 			}
 			if err == nil {
@@ -164,7 +174,9 @@ func plan(ctx context.Context, c *Cluster, o *Options) (*Manifest, error) {
 	}
 	for _, n := range c.nodes {
 		m.Spans[n.Host] = n.Spans
-		m.Owed = sortedSet(append(m.Owed, among(n.Owed, m.Keyspaces)...))
+	}
+	if err := m.noteLacks(c); err != nil {
+		return nil, err
 	}
 	if m.notePartial(ctx, c); c.hasAll() {
 		return m, nil
@@ -174,7 +186,6 @@ func plan(ctx context.Context, c *Cluster, o *Options) (*Manifest, error) {
 			return nil, cmp.Or(err, fmt.Errorf("all replicas of a range of keyspace %s are down", name))
 		}
 	}
-	o.Report.printf("Warning: writes that only the nodes which are down have are not in the backup")
 	return m, nil
 }
 

@@ -32,7 +32,7 @@ func RestoreExcerpt(ctx context.Context, c *Cluster, s Store, m *Manifest, e Exc
 	if err != nil {
 		return fmt.Errorf("%w\nNothing was changed", err)
 	}
-	defer m.warnOfPartial(o.Report, []string{e.Keyspace})
+	defer o.Report.warnOf(sliceutil.Filter(m.lacks([]string{e.Keyspace}), func(l lack) bool { return l.table == "" || e.Table == "" || l.table == e.Table }))
 	o.Keyspaces = part.Keyspaces
 	return Restore(ctx, c, s, part, o)
 }

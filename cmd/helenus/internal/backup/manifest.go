@@ -75,6 +75,8 @@ type Manifest struct {
 	Partial []string `json:"partial,omitempty"`
 	// Owed lists the keyspaces that may lack rows, because former replicas had not delivered those rows to their owners yet.
 	Owed []string `json:"owed,omitempty"`
+	// Lost lists, by keyspace, the tables in which all replicas of some range had lost rows. Earlier versions did not record that.
+	Lost map[string][]string `json:"lost,omitempty"`
 	// SkippedNodes says that the backup lacks the writes which only nodes that were down had. Earlier versions did not record that.
 	SkippedNodes bool `json:"skipped_nodes,omitempty"`
 	// Feeds lists the cluster's change feeds. It has neither their notices nor their progress.

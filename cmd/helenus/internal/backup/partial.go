@@ -3,11 +3,9 @@ package backup
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Until a live migration switches over, clients read from the source cluster, and this cluster may have only some of the rows. A backup
@@ -36,31 +34,13 @@ func (n *node) hasSwitched(ctx context.Context) bool {
 	return n.Call(ctx, admin.MigrationStatusVerb.Name, admin.Nothing{}, &status) == nil && status.Phase == "switched"
 }
 
-func among(names, all []string) []string {
-	return sliceutil.Filter(names, func(name string) bool { return slices.Contains(all, name) })
-}
-
-// PartialWarning returns a warning if the backup may lack rows of some of the keyspaces, and else "".
-func (m *Manifest) PartialWarning(keyspaces []string) string {
-	names := among(m.Partial, keyspaces)
-	if len(names) == 0 {
-		return ""
-	}
-	return "Warning: the backup may lack rows of " + strings.Join(names, ", ") + ". A migration had not switched yet, so only a backup of its origin has them all"
-}
-
-func (m *Manifest) warnOfPartial(r *Report, keyspaces []string) {
-	if warning := m.PartialWarning(keyspaces); warning != "" {
-		r.printf("%s", warning)
-	}
-}
-
-// checkWhole returns an error if the backup may lack rows of a keyspace. There is no error if the operator has explicitly named the
-// keyspaces to restore.
+// checkWhole returns an error if the backup was made before a migration had switched, because a backup of the origin is then the one to
+// restore. There is no error if the operator has explicitly named the keyspaces to restore.
 func (m *Manifest) checkWhole(named []string) error {
-	if len(m.Partial) == 0 || len(named) > 0 {
+	names := namesOf(m.lacks(m.Keyspaces), migrating)
+	if len(names) == 0 || len(named) > 0 {
 		return nil
 	}
 	return fmt.Errorf("the backup may lack rows of %s, because a migration had not switched yet. Name the keyspaces to restore by --keyspace: it has %s",
-		strings.Join(m.Partial, ", "), strings.Join(m.Keyspaces, ", "))
+		strings.Join(names, ", "), strings.Join(m.Keyspaces, ", "))
 }

@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -16,7 +17,13 @@ func Prune(ctx context.Context, s Store, last *Manifest, keep int, report *Repor
 	if err != nil {
 		return err
 	}
-	for _, m := range superseded(all, last, keep) {
+	old := superseded(all, last, keep)
+	for _, m := range all {
+		if names := sortedSet(sliceutil.Map(last.lacksBeyond(m), lack.name)); len(names) > 0 && m.precedes(last) && !slices.Contains(old, m) {
+			report.printf("Backup %s is kept, because the new backup may lack its rows of %s", m.Name, strings.Join(names, ", "))
+		}
+	}
+	for _, m := range old {
 		if _, err := Remove(ctx, s, m.Name); err != nil {
 			return err
 		}
@@ -30,7 +37,7 @@ func superseded(all []*Manifest, last *Manifest, keep int) (old []*Manifest) {
 	kept := []*Manifest{last}
 	for _, m := range slices.Backward(all) {
 		switch {
-		case m.Name == last.Name || m.ClusterID != last.ClusterID || !last.Created.After(m.Created):
+		case !m.precedes(last):
 		case m.Complete && sliceutil.Count(kept, func(newer *Manifest) bool { return newer.replaces(m) }) < keep:
 			kept = append(kept, m)
 		default:
@@ -40,8 +47,13 @@ func superseded(all []*Manifest, last *Manifest, keep int) (old []*Manifest) {
 	return old
 }
 
+// precedes reports whether m is an earlier backup of the same cluster.
+func (m *Manifest) precedes(last *Manifest) bool {
+	return m.Name != last.Name && m.ClusterID == last.ClusterID && last.Created.After(m.Created)
+}
+
 // replaces reports whether m can take the place of an older backup. It must have the roles and all keyspaces that its cluster had, and
-// may be partial only in keyspaces that the older backup does not have in full either.
+// may lack only what the older backup may lack too.
 func (m *Manifest) replaces(older *Manifest) bool {
 	for _, spans := range m.Spans { // they name all keyspaces of the cluster, whichever were copied
 		for name := range spans {
@@ -50,10 +62,14 @@ func (m *Manifest) replaces(older *Manifest) bool {
 			}
 		}
 	}
-	return sliceutil.All(among(m.Keyspaces, older.Keyspaces), func(name string) bool { return !m.mayLackRows(name) || older.mayLackRows(name) })
+	return len(m.lacksBeyond(older)) == 0
 }
 
-// mayLackRows reports whether the backup may hold only a part of a keyspace that it has copied.
-func (m *Manifest) mayLackRows(keyspace string) bool {
-	return m.SkippedNodes || slices.Contains(m.Partial, keyspace) || slices.Contains(m.Owed, keyspace)
+// lacksBeyond returns what m may lack although an older backup has it. A lack of the older backup makes up only for the same lack of m, or
+// for m's skipped nodes. Otherwise a loss of rows would remove the last good backup of a cluster in which a node has long been down.
+func (m *Manifest) lacksBeyond(older *Manifest) []lack {
+	theirs := older.lacks(older.Keyspaces)
+	return slices.DeleteFunc(m.lacks(older.Keyspaces), func(l lack) bool {
+		return slices.ContainsFunc(theirs, func(o lack) bool { return o == l || l.cause == skipped && o.keyspace == l.keyspace && o.table == "" })
+	})
 }

@@ -22,6 +22,11 @@ func TestSuperseded(t *testing.T) {
 		"whole whole -partial partial partial",
 		"whole whole -owed owed owed",
 		"whole whole -skipped skipped skipped",
+		"whole whole -lost lost lost",
+		"skipped skipped -lost lost lost",
+		"owed owed lost lost",
+		"lost lost skipped skipped",
+		"-whole -lost whole whole",
 		"-skipped whole whole",
 		"-partial whole whole",
 		"-whole dropped dropped",
@@ -45,6 +50,8 @@ func TestSuperseded(t *testing.T) {
 				m.Partial = []string{"a"}
 			case "owed":
 				m.Owed = []string{"a"}
+			case "lost":
+				m.Lost = map[string][]string{"a": {"t"}}
 			case "skipped":
 				m.SkippedNodes = true
 			case "dropped":

@@ -58,7 +58,7 @@ func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOpt
 	if err != nil {
 		return fmt.Errorf("%w\nNothing was changed", err)
 	}
-	defer m.warnOfPartial(o.Report, r.Keyspaces)
+	defer o.Report.warnOf(m.lacks(r.Keyspaces))
 	if err := r.run(ctx, changes); err != nil {
 		return fmt.Errorf("%w\nThe restore is not complete. Continue it with --name %s", err, m.Name)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,8 +19,12 @@ import (
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/objectstore"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -143,6 +148,57 @@ func TestBackups(t *testing.T) {
 			t.Parallel()
 			p := s.open(t)
 			test(t, p, p.actor("b"))
+		})
+	}
+}
+
+// TestBackupOfLostRows damages the SSTables of one node. The next backup is partial only if no other replica has the rows.
+func TestBackupOfLostRows(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	for want, kind := range map[string]stageKind{"complete": diverged, "partial": halved} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			p := newStage(t, kind).open(t)
+			var said strings.Builder
+			report := &backup.Report{Out: progressbar.New(&said, progressbar.Bytes)}
+			nightly := func(name string) *backup.Manifest {
+				c, err := p.connect()
+				p.must(err)
+				m, err := backup.Create(t.Context(), c, p.store, backup.Options{Name: name, Report: report})
+				p.must(err)
+				p.must(backup.Prune(t.Context(), p.store, m, 1, report))
+				return m
+			}
+			nightly("monday")
+			p.must(p.first.stop())
+			// The record stands for a damaged SSTable that the node has set aside. The hook keeps the node from filling the gap.
+			id, err := hex.DecodeString(p.stage.tableDir[len(p.stage.tableDir)-32:])
+			p.must(err)
+			gap := map[string]any{"table": schema.UUID(id), "ranges": token.Union(token.Murmur3{}, token.Range{}), "held": true}
+			p.must(smallfile.LostRows.SaveJSON(p.first.disk, dataDir, map[string]any{"gaps": []any{gap}}))
+			p.first.setHook(func(op vfs.Op, name string) error {
+				if strings.Contains(name, "lost-rows") && (op == vfs.OpCreate || op == vfs.OpRemove) {
+					return errors.New("the record stays")
+				}
+				return nil
+			})
+			p.start()
+			if status, _ := p.first.nodetool("checkup"); !strings.Contains(status, "has lost rows of ks.t") {
+				t.Fatal(status)
+			}
+			nightly("tuesday")
+			m := nightly("wednesday")
+			all, err := backup.List(t.Context(), p.store)
+			p.must(err)
+			partial := want == "partial"
+			if m.State() != want || all[len(all)-1].State() != want || (all[0].Name == "monday") != partial || len(all) > 2 ||
+				strings.Contains(said.String(), "monday is kept") != partial || (len(m.Warnings()) > 0) != partial {
+				t.Errorf("the backup is %s, and the oldest of %d is %s:\n%s", m.State(), len(all), all[0].Name, &said)
+			}
+			if out, _ := p.first.nodetool("checkup"); strings.Contains(out, "is partial") != partial {
+				t.Error(out)
+			}
 		})
 	}
 }
