@@ -57,8 +57,8 @@ var (
 // plain one would neither be counted nor rewritten.
 func TestEachKindHasRole(t *testing.T) {
 	const table = "nb-1-big-Data.db"
-	examples := strings.NewReplacer("hints/*", "x.hints", "n?-*", table, "damaged/*", table, "backups/*", table, "staging/*/*/*", table, ".journal*", ".journal",
-		"*-", "nb-1-big-", "*", "1")
+	examples := strings.NewReplacer("hints/*", "x.hints", "n?-*", table, "damaged/*", table, "backups/*", table, "staging/*/*/*", table, "unused/*/*", table,
+		".journal*", ".journal", "*-", "nb-1-big-", "*", "1")
 	for _, k := range kinds {
 		disk, name, found := vfs.NewMem(), "d/"+path.Base(examples.Replace(k.pattern)), false
 		if err := errors.Join(disk.MkdirAll("d"), vfs.WriteFile(disk, name, []byte("x")),

@@ -257,8 +257,8 @@ func TestAnyWithRefusingReplica(t *testing.T) {
 	})
 }
 
-// TestStartDuringMove copies an SSTable into the folder of a node that was stopped while it left the ring. The start must leave that
-// file alone, because the new replicas may have their copies already.
+// TestStartDuringMove copies an SSTable into the folder of a node that was stopped while it left the ring. The start must set that
+// file aside, because the new replicas may have their copies already.
 func TestStartDuringMove(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
@@ -280,7 +280,8 @@ func TestStartDuringMove(t *testing.T) {
 			r.must(leaver.disk.Link(path.Join(dir, live[0].File(c)), path.Join(dir, copied.File(c))))
 		}
 		r.must(leaver.start())
-		if _, err := leaver.disk.Stat(path.Join(dir, copied.File(sstable.CompData))); err != nil || !strings.Contains(leaver.log.String(), "are moving to or from this node") {
+		if _, err := leaver.disk.Stat(path.Join(dir, folder.UnusedDir, "1", copied.File(sstable.CompData))); err != nil ||
+			!strings.Contains(leaver.log.String(), "are moving to or from this node") {
 			t.Errorf("the start has taken the SSTable in: %v", err)
 		}
 	})
