@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"math"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -89,6 +91,16 @@ func (c *counting) killProcess(n *Node) *vfs.Mem {
 	return disk
 }
 
+// highest is a source of chance that makes a power cut lose all unsynced writes.
+type highest struct{}
+
+func (highest) Uint64() uint64 { return math.MaxUint64 }
+
+// cutCleanly cuts the power of a node, and returns its disk. No torn record reveals the loss.
+func (c *counting) cutCleanly(n *Node) *vfs.Mem {
+	return c.killProcess(n).CrashClone(rand.New(highest{}))
+}
+
 // TestCounterIDs takes shards from a leader, or only seems to, and lets all nodes count on. No count may be lost, and the counters may get
 // no more shards than the event needs.
 func TestCounterIDs(t *testing.T) {
@@ -100,10 +112,11 @@ func TestCounterIDs(t *testing.T) {
 		"a kill":            {3, func(c *counting, n *Node) { c.resume(n, c.killProcess(n)) }},
 		"an orderly reboot": {3, func(c *counting, n *Node) { c.resume(n, c.shutDown(n).CrashClone(c.random)) }},
 		"a power cut":       {4, func(c *counting, n *Node) { c.resume(n, c.kill(n)) }},
+		"a clean power cut": {4, func(c *counting, n *Node) { c.resume(n, c.cutCleanly(n)) }},
 		"a power cut, a kill and a power cut": {4, func(c *counting, n *Node) {
-			n = c.resume(n, c.kill(n))
+			n = c.resume(n, c.cutCleanly(n))
 			n = c.resume(n, c.killProcess(n))
-			c.resume(n, c.kill(n))
+			c.resume(n, c.cutCleanly(n))
 		}},
 		"an older copy": {4, func(c *counting, n *Node) {
 			disk := c.shutDown(n)
