@@ -101,6 +101,9 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats
 	if err == nil && (o.Restored || len(stats.Overwritten) > 0) {
 		err = n.gaps.Spare()
 	}
+	if err == nil && n.opts.Rewind != nil {
+		err = n.opts.Rewind(n.engine, tableevents.Archived{Log: n.events})
+	}
 	if err != nil {
 		return stats, errors.Join(err, n.engine.Close())
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -29,7 +30,9 @@ type Options struct {
 	Wall func() time.Time
 	// Storage configures the engine, which uses the node's folder.
 	Storage storage.Options
-	Disks   DiskOptions
+	// Rewind, unless nil, begins a restore to a point in time. It is called once the engine has opened, before anything else reads its rows.
+	Rewind func(*storage.Engine, archive.Events) error
+	Disks  DiskOptions
 
 	ClusterName string
 	DC, Rack    string

@@ -17,6 +17,21 @@ func (e *Engine) Restore(ctx context.Context, goal archive.Point, events archive
 	if e.dir == "" {
 		return archive.RestoreStats{}, folder.ErrNoFiles
 	}
+	return archive.Restore(ctx, restoreTarget(ctx, e, events), goal, segments)
+}
+
+// Rewind repeats the truncations that lie between the engine's data and a point in time. See archive.Rewind.
+func (e *Engine) Rewind(ctx context.Context, goal archive.Point, events archive.Events, segments iter.Seq2[string, error]) error {
+	if e.dir == "" {
+		return folder.ErrNoFiles
+	}
+	return archive.Rewind(ctx, restoreTarget(ctx, e, events), goal, segments)
+}
+
+// Archives reports whether the engine copies its commit log to an archive.
+func (e *Engine) Archives() bool { return e.opts.Archive != nil }
+
+func restoreTarget(ctx context.Context, e *Engine, events archive.Events) archive.Target {
 	definition := func(id schema.UUID) *schema.Table {
 		if st := e.tables.Get(id); st != nil {
 			return st.Schema()
@@ -32,7 +47,7 @@ func (e *Engine) Restore(ctx context.Context, goal archive.Point, events archive
 	if e.archiver != nil { // the restore would take a segment that is still being copied into the same archive for a damaged one
 		e.archiver.CatchUp(ctx, true)
 	}
-	return archive.Restore(ctx, to, goal, segments)
+	return to
 }
 
 // Position returns the position of a snapshot of the given tables, which the caller must flush after this call. It returns nil if the

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/internal/redact"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -51,6 +52,20 @@ func archiver(a *config.Archiving) func(ctx context.Context, path, name string) 
 	}
 }
 
+// rewinder returns the function for cluster.Options.Rewind, or nil if nothing is to be restored.
+func rewinder(ctx context.Context, cfg *config.Config) func(*storage.Engine, archive.Events) error {
+	a := &cfg.Archiving
+	if len(a.RestoreDirs) == 0 {
+		return nil
+	}
+	return func(e *storage.Engine, events archive.Events) error {
+		return e.Rewind(ctx, archive.Point{Until: a.Until, Time: a.Time()}, events, archivedFiles(ctx, a, filepath.Join(cfg.DataDir, fetchedDir)))
+	}
+}
+
+// fetchedDir is the folder, in the data folder, into which restore_command copies a segment.
+const fetchedDir = "restoring"
+
 // restoreArchive replays the archived commit log segments in restore_directories. It runs before clients are accepted.
 func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node, log *slog.Logger) error {
 	a := &cfg.Archiving
@@ -58,7 +73,7 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node,
 		return nil
 	}
 	log.Info("Restoring archived segments of the commit log", slog.Any("directories", a.RestoreDirs))
-	s, err := node.Tables.RestoreLog(ctx, archive.Point{Until: a.Until, Time: a.Time()}, archivedFiles(ctx, a, filepath.Join(cfg.DataDir, "restoring")))
+	s, err := node.Tables.RestoreLog(ctx, archive.Point{Until: a.Until, Time: a.Time()}, archivedFiles(ctx, a, filepath.Join(cfg.DataDir, fetchedDir)))
 	if damage, ok := errors.AsType[*archive.DamageError](err); ok {
 		advice := "The archive has no write before the damage"
 		if damage.Restorable > 0 {

@@ -254,6 +254,9 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	o.FeedSinks, o.Storage.Feeds.Space = outlets, cfg.CDC.Bytes
 	r.native.disk.Store(o.Encryption)
 	r.native.controls.rails, r.native.controls.self, r.native.memory = o.Storage.Guardrails, o.Internode, o.Storage.Memory
+	if !f.Memory {
+		o.Rewind = rewinder(ctx, cfg)
+	}
 	if r.Node, err = cluster.Open(ctx, *o); err != nil {
 		if o.Peers != nil {
 			_ = o.Peers.Listener.Close() // the node may have closed it already

@@ -114,17 +114,21 @@ func TestTwoRestoresFromOneArchive(t *testing.T) {
 		configure(settings)
 		m.up()
 		m.expect(settings, "SELECT c FROM ks.t", want...)
+		if out := m.node.out.String(); strings.Index(out, "the restore empties it") > strings.Index(out, "Restoring archived segments") {
+			t.Errorf("the node has built views and answered its peers with truncated rows:\n%s", out)
+		}
 	}
 	now := func() string {
 		return "restore_directories=" + archive + "\nrestore_point_in_time=" + time.Now().UTC().Format("2006:01:02 15:04:05.000000")
 	}
 	configure("")
-	m.up(firstRow...)
+	m.up(append(firstRow, "CREATE TABLE ks.gone (k int PRIMARY KEY)", "INSERT INTO ks.gone (k) VALUES (4)")...)
 	first := snapshot()
-	m.run("TRUNCATE ks.t", "INSERT INTO ks.t (k, c) VALUES (1, 2)")
+	m.run("DROP TABLE ks.gone", "TRUNCATE ks.t", "INSERT INTO ks.t (k, c) VALUES (1, 2)")
 	beforeMistake := now()
 	m.run("DELETE FROM ks.t WHERE k = 1")
 	restore(first, beforeMistake, 2)
+	m.expect("after the DROP", "SELECT k FROM ks.gone")
 	restore(first, beforeMistake, 2)
 	m.run("INSERT INTO ks.t (k, c) VALUES (1, 3)")
 	restore(first, now(), 2, 3)

@@ -116,18 +116,15 @@ func writeRestored(fsys vfs.FS, name string, marks []string) error {
 //
 // Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.maybeRestoreArchive, CommitLogReplayer.pointInTimeExceeded.
 func Restore(ctx context.Context, to Target, goal Point, segments iter.Seq2[string, error]) (RestoreStats, error) {
-	r := restore{to: to, goal: goal, unknown: map[schema.UUID]bool{}}
-	journal := path.Join(to.Dir, RestoredName)
-	var err error
-	if r.done, err = readRestored(to.FS, journal); err != nil {
+	r, err := newRestore(to, goal)
+	if err != nil {
 		return r.stats, err
 	}
-	r.repeated = slices.ContainsFunc(r.done, func(mark string) bool { return strings.HasPrefix(mark, fmt.Sprint(goal.Until, " ")) })
 	if err := r.verify(ctx, segments); err != nil {
 		return r.stats, err
 	}
-	if !r.repeated && len(r.places) > 0 {
-		if err := r.rewind(); err != nil {
+	if !r.repeated && len(r.places) > 0 && to.Events != nil {
+		if err := vfs.InOrder(r.repeatEmptyings, r.noteFork); err != nil {
 			return r.stats, err
 		}
 	}
@@ -146,7 +143,7 @@ func Restore(ctx context.Context, to Target, goal Point, segments iter.Seq2[stri
 	if err := to.Flush(ctx); err != nil {
 		return r.stats, err
 	}
-	return r.stats, writeRestored(to.FS, journal, append(r.done, r.marks...))
+	return r.stats, writeRestored(to.FS, path.Join(to.Dir, RestoredName), append(r.done, r.marks...))
 }
 
 // restore is the state of one restore.
@@ -166,6 +163,13 @@ type restore struct {
 	// damaged names the segments in which verify has found damage.
 	damaged []string
 	stats   RestoreStats
+}
+
+func newRestore(to Target, goal Point) (r *restore, err error) {
+	r = &restore{to: to, goal: goal, unknown: map[schema.UUID]bool{}}
+	r.done, err = readRestored(to.FS, path.Join(to.Dir, RestoredName))
+	r.repeated = slices.ContainsFunc(r.done, func(mark string) bool { return strings.HasPrefix(mark, fmt.Sprint(goal.Until, " ")) })
+	return r, err
 }
 
 // segment applies the records of a segment, unless an earlier restore did. It verifies the whole segment first.

@@ -1,6 +1,8 @@
 package archive
 
 import (
+	"context"
+	"iter"
 	"log/slog"
 	"maps"
 	"math"
@@ -29,26 +31,42 @@ func (r *restore) placeSnapshot() {
 	}
 }
 
-// rewind prepares the node for the writes of the archive. It repeats the truncations that the node's data lack, and then records the fork.
-// After a crash, both steps are safe to repeat, because the writes are then applied again too.
-func (r *restore) rewind() error {
-	if r.to.Events == nil {
-		return nil
+// Rewind does the first step of Restore ahead of it: it repeats the truncations that the node's data lack. A node calls it before it builds
+// views or answers its peers, which would copy the truncated rows. Rewind leaves it to Restore to report what is wrong with the archive.
+func Rewind(ctx context.Context, to Target, goal Point, segments iter.Seq2[string, error]) error {
+	quiet := to
+	quiet.Log = slog.New(slog.DiscardHandler)
+	if r, err := newRestore(quiet, goal); err == nil && !r.repeated && r.verify(ctx, segments) == nil {
+		r.to = to
+		return r.repeatEmptyings()
 	}
-	fork := Fork{At: time.Now().UnixMicro(), To: r.goal}
+	return nil
+}
+
+// repeatEmptyings empties the tables that were emptied between their snapshot and the goal. It is safe to repeat after a crash, because
+// the writes are then applied again too.
+func (r *restore) repeatEmptyings() error {
 	for _, t := range r.to.Tables {
 		if e, missed := r.missedEmptying(t.ID); missed {
 			if err := r.repeat(e, t); err != nil {
 				return err
 			}
 		}
+	}
+	return nil
+}
+
+// noteFork tells later restores which writes this one leaves out.
+func (r *restore) noteFork() error {
+	if r.goal.Time == math.MaxInt64 {
+		return nil
+	}
+	fork := Fork{At: time.Now().UnixMicro(), To: r.goal}
+	for _, t := range r.to.Tables {
 		// A starting node writes to its own tables, although they were returned to the snapshot.
 		if !schema.IsOwnSystem(t.Keyspace) && r.to.Newest(t.ID) > r.goal.Until {
 			fork.Kept = append(fork.Kept, t.ID)
 		}
-	}
-	if r.goal.Time == math.MaxInt64 {
-		return nil
 	}
 	return r.to.Events.NoteFork(fork)
 }

@@ -48,8 +48,11 @@ func (g Archived) Find(m *request.Mutation) (emptyings []archive.Emptying, forks
 	return emptyings, forks
 }
 
-// Knows implements archive.Events.
-func (g Archived) Knows(e archive.Emptying) bool { return g.EmptiedAt(e.Table) >= e.At/1000 }
+// Knows implements archive.Events. It reads system.local, because a starting node has not called Load yet.
+func (g Archived) Knows(e archive.Emptying) bool {
+	all, err := g.stored(context.Background())
+	return err != nil || all.EmptiedAt(e.Table) >= e.At/1000 // in doubt, the rows stay
+}
 
 // NoteEmptying implements archive.Events.
 func (g Archived) NoteEmptying(e archive.Emptying) error {

@@ -69,9 +69,9 @@ func Without(s *schema.Snapshot, tables []schema.UUID, epoch uint64) *schema.Sna
 }
 
 // NoteDrops records that tables were dropped, so that stored hints, batches and Paxos state cannot bring their rows back. A node without
-// peers has no such delayed writes, so it records nothing.
+// peers has no such delayed writes, so it records the drops only for the archive of its commit log.
 func (tr *Truncator) NoteDrops(list []tableevents.Drop) {
-	if len(list) == 0 || !tr.opts.Cluster.HasPeers() {
+	if len(list) == 0 || !tr.opts.Cluster.HasPeers() && !tr.opts.Engine.Archives() {
 		return
 	}
 	for _, d := range list {
