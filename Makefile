@@ -28,7 +28,7 @@ RELEASED ?= eac56afa 11f918d7 ba541cb4
 # It also upgrades the running change feeds of these builds.
 WITH_FEEDS ?= 11f918d7 ba541cb4
 
-NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year month model indexes powercuts small sweep hurried first-starts abuse multiply instructions \
+NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate simulate-repair year month model indexes powercuts small sweep hurried aftermath first-starts abuse multiply instructions \
 	clients tutorial sstables encryption stores feeds medusa migrate migrate-live versions alerts platforms kubernetes release-test
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
@@ -132,7 +132,7 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 	TEST_TIER=2 $(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
 
 ##@ Long campaigns of generated cases
-.PHONY: fuzz model indexes searches powercuts small sweep hurried first-starts simulate simulate-large simulate-repair year month simulate-migration badweek versions planted abuse multiply
+.PHONY: fuzz model indexes searches powercuts small sweep hurried aftermath first-starts simulate simulate-large simulate-repair year month simulate-migration badweek versions planted abuse multiply
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
@@ -157,6 +157,9 @@ first-starts: ## 300 seeds of new clusters whose nodes are stopped and killed, a
 
 hurried: ## SHIFTS (300) seeds of an operator who changes the ring and the replication in a hurry, and must lose no row
 	CGO_ENABLED=0 TEST_SEEDS=$(SHIFTS) $(GO) test -trimpath -vet=off -tags invariants ./cmd/helenus/internal/sweep -run TestHurriedOperator -count=1 -timeout 0 -v
+
+aftermath: ## 300 seeds that interrupt a stream, an import, a restore or the like, and then go on without a repair
+	CGO_ENABLED=0 TEST_SEEDS=300 $(GO) test -trimpath -vet=off -tags invariants ./cmd/helenus/internal/sweep -run TestAftermath -count=1 -timeout 0 -v
 
 searches: ## 500 seeds that compare OR and ranked searches with a scan
 	CGO_ENABLED=0 TEST_SEEDS=500 $(GO) test -trimpath -vet=off -tags invariants ./cluster/instance -run TestSearchesAgainstScans -count=1 -timeout 0

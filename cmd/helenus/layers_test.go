@@ -349,6 +349,7 @@ var allowedImports = map[string]string{
 	"internal/backoff":               "",
 	"internal/dialer":                "",
 	"internal/harness":               "internal/memnet",
+	"internal/harness/stray":         "internal/harness storage/manifest storage/smallfile storage/vfs",
 	"internal/immutable":             "",
 	"internal/invariant":             "",
 	"internal/keylock":               "",

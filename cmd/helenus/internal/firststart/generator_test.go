@@ -24,6 +24,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
+	"github.com/helenusdb/helenus/internal/harness/stray"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -126,13 +127,21 @@ func (b *box) launch(ctx context.Context, p *localring.Process, fs vfs.FS) error
 		return err
 	}
 	p.Open = start.Complete
-	return p.Launch(ctx, cfg, &instance.Options{FS: fs, NoAdmin: true, HasInitFiles: start.HasFiles(), Listen: func(address string) (net.Listener, error) {
+	folder := stray.Before(fs, "data")
+	err = p.Launch(ctx, cfg, &instance.Options{FS: fs, NoAdmin: true, HasInitFiles: start.HasFiles(), Listen: func(address string) (net.Listener, error) {
 		l, err := harness.Listen(b.t, address)
 		if err != nil {
 			return nil, err
 		}
 		return p.Peers.Listener(l), nil
 	}}, &budget, log.Handler())
+	if err != nil {
+		return err
+	}
+	if err := folder.Check(func() bool { return errors.Is(ctx.Err(), context.Canceled) }); err != nil {
+		b.t.Errorf("%s: %v", b.host, err)
+	}
+	return nil
 }
 
 // start runs the node until the test ends.

@@ -11,6 +11,8 @@
 //
 // TestHurriedOperator changes the ring and the replication at random, and checks that no row is lost. make hurried runs 300 seeds.
 //
+// TestAftermath interrupts each operation that brings files or rows to a node, and goes on without a repair. make aftermath runs 300 seeds.
+//
 // TestCostsOfLargeTables counts what each kind of statement and of background work costs on a small table and on large ones.
 package sweep
 

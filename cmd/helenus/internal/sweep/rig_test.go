@@ -25,6 +25,8 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
+	"github.com/helenusdb/helenus/internal/harness/stray"
+	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -67,6 +69,13 @@ type node struct {
 	awaitsCallers bool
 	// usualAdmin puts the admin endpoint at the node's own address and the default port, where helenus backup looks for it.
 	usualAdmin bool
+	// cutsClients makes a kill end the connections of clients and tools at once, as it ends those of peers.
+	cutsClients bool
+	// keepsStrays says that a start may leave files for which the node cannot account.
+	keepsStrays bool
+	// process is the node's latest run, even while that starts. refused says that the hook has failed an operation of that run.
+	process atomic.Pointer[localring.Process]
+	refused atomic.Bool
 
 	// The rest belongs to one run. run is nil while the node is down.
 	run    *localring.Process
@@ -189,7 +198,10 @@ func (n *node) before(op vfs.Op, name string) error {
 		}
 	}
 	if h := n.hook.Load(); h != nil && *h != nil {
-		return (*h)(op, name)
+		if err := (*h)(op, name); err != nil {
+			n.refused.Store(true)
+			return err
+		}
 	}
 	return nil
 }
@@ -222,8 +234,19 @@ func (n *node) launch(ctx context.Context, run *localring.Process) error {
 	if n.usualAdmin {
 		options.AdminAddress, options.AdminPort = n.cfg.ListenAddress, admin.DefaultPort
 	}
+	keys, err := keysource.Load([]keysource.Source{noKey, firstKey, secondKey})
+	if err != nil {
+		return err
+	}
+	folder := stray.Before(crypt.New(n.disk, keys), dataDir, otherDir)
+	n.process.Store(run)
+	n.refused.Store(false)
 	if err := run.Launch(ctx, n.cfg, options, &budget, slog.NewTextHandler(&n.log, nil)); err != nil {
 		return fmt.Errorf("%s: %w", n, err)
+	}
+	// A node whose disk fails cannot clean its folder.
+	if err := folder.Check(func() bool { return n.keepsStrays || n.refused.Load() || errors.Is(ctx.Err(), context.Canceled) }); err != nil {
+		n.rig.t.Errorf("%s: %v", n, err)
 	}
 	return nil
 }
@@ -238,6 +261,9 @@ func (n *node) listen(run *localring.Process, address string) (net.Listener, err
 		return run.Peers.Listener(l), nil
 	case n.cfg.NativePort:
 		n.native.Store(l.Addr().(*net.TCPAddr))
+	}
+	if n.cutsClients {
+		return run.Clients.Listener(l), nil
 	}
 	return l, nil
 }
