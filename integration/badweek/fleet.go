@@ -129,6 +129,7 @@ func (f *fleet) launch(n *node, words ...string) {
 	if f.sickLinks {
 		n.machine.Address = n.address
 	}
+	f.noteFolder(n)
 	n.launch(program, env, flags)
 	var addresses []string
 	for _, x := range f.made {
@@ -162,6 +163,7 @@ func (f *fleet) admit(n *node) (refusal string) {
 	n.id = info.ID
 	n.cure("outage")
 	n.obey() // a program that takes no faults must not pass
+	n.checkFolder()
 	if !slices.Contains(f.members, n) {
 		f.members = append(f.members, n)
 	}

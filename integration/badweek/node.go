@@ -19,6 +19,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/harness/stray"
 	"github.com/helenusdb/helenus/internal/testutil/faults"
 	"github.com/helenusdb/helenus/storage"
 )
@@ -34,6 +35,8 @@ type node struct {
 	machine faults.Order
 
 	injuries []*injury
+	// folder has the files from before the last start, or is nil if that start is not judged by them.
+	folder *stray.Folder
 
 	wires   wires
 	process *os.Process // nil while the node is meant to be down

@@ -5,12 +5,14 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql"
 )
 
 // This file has the step that cuts the power.
 
 // powerCut ends one node or all, and drops any of what they have not synced. With commitlog_sync batch or group that
-// loses no acknowledged write. With periodic a node may lose its last writes, so a repair comes before the next read.
+// loses no acknowledged write. With periodic a node may lose its last writes, so a repair comes before the next read, unless
+// the other replicas surely have those writes.
 func (w *week) powerCut() {
 	nodes := w.oneOrAll()
 	if w.commitSync != periodic {
@@ -18,6 +20,10 @@ func (w *week) powerCut() {
 		w.load.burst(5)
 		w.cut(nodes)
 		w.start(nodes...)
+		return
+	}
+	if len(nodes) == 1 && w.copies[firstDC] >= 3 && w.everyReplica() == cql.All && !w.chance(3) {
+		w.cutWithoutRepair(nodes[0])
 		return
 	}
 	all, durable := len(nodes) == len(w.members), map[*history]mark{}
@@ -54,6 +60,24 @@ func (w *week) powerCut() {
 			w.empty([]*history{w.tables.viewed})
 		}
 	})
+}
+
+// cutWithoutRepair lets a node lose only writes that all other replicas have acknowledged. A quorum then still has each write, so all
+// checks hold, and whatever the cut has left stays for the later steps.
+func (w *week) cutWithoutRepair(n *node) {
+	w.note("  no repair will follow the power cut")
+	w.audit["power cuts without a repair"]++
+	w.beforeCut()
+	w.load.hold(func() {
+		n.tool("flush", admin.Names{})
+		w.load.level.Store(uint32(cql.All))
+	})
+	w.load.burst(30)
+	w.cut([]*node{n})
+	w.chooseLevel()
+	w.start(n)
+	w.settle()
+	w.load.burst(30)
 }
 
 // beforeCut sometimes does what must be durable as soon as it is answered.
