@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -395,4 +396,27 @@ func TestInterruptedSnapshot(t *testing.T) {
 			t.Errorf("in the end, the snapshots are %+v", whole)
 		}
 	}
+}
+
+// TestRefreshFinishesSettingAside starts on a disk that has no room to set refused SSTables aside. A later refresh must not overlook them.
+func TestRefreshFinishesSettingAside(t *testing.T) {
+	s := newScene(t)
+	errorsOf(t, s.e.Close())
+	s.copyIn(s.mem)
+	var hasRoom atomic.Bool
+	e, err := Open("/d", sceneOptions(&vfs.Faulty{FS: s.mem, Hook: func(op vfs.Op, name string) error {
+		if !hasRoom.Load() && op == vfs.OpMkdir && strings.Contains(name, folder.UnusedDir) {
+			return syscall.ENOSPC
+		}
+		return nil
+	}}, 1))
+	errorsOf(t, err)
+	e.SetHooks(Hooks{Admit: func(*schema.Table) error { return errors.New("a move is running") }})
+	_, err = e.Replay(snapshotOf(s.table))
+	errorsOf(t, err)
+	hasRoom.Store(true)
+	_, err = e.Transfers().Refresh(t.Context(), s.table.ID)
+	left, unlisted := e.Transfers().Leftovers()
+	errorsOf(t, errors.Join(err, unlisted, e.Close()))
+	s.expectLoadable(s.mem, left)
 }

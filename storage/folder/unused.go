@@ -52,6 +52,9 @@ func (f *Folder) SetUnlistedAside(why string) bool {
 	return f.moveMarked(why)
 }
 
+// FinishSettingAside moves the SSTables that an earlier attempt has failed to move, for example on a full disk.
+func (f *Folder) FinishSettingAside() { f.moveMarked(whyOlder) }
+
 // unlisted returns the SSTables that have some file in the folder, and that the manifest does not list.
 func (f *Folder) unlisted() ([]sstable.Descriptor, error) {
 	// List the files before reading the manifest. Then each SSTable that the engine is writing is already in the manifest.

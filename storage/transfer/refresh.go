@@ -31,6 +31,8 @@ func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) 
 	}
 	defer end()
 	defer st.Claim()()
+	// Otherwise the operator would still see such SSTables in the folder, and get neither their rows nor a word about them.
+	st.FinishSettingAside()
 	fresh, err := st.UnknownSSTables()
 	if err == nil {
 		err = st.CheckNames()
