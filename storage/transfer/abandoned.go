@@ -99,7 +99,7 @@ func (tr *Service) eachJob(st *table.Store, f func(job string) error) error {
 		return nil
 	})
 	if found {
-		_ = tr.root.FS.Remove(dir) // this fails if a job is left
+		_ = tr.root.FS.RemoveDir(dir) // this fails if a job is left
 	}
 	return err
 }
