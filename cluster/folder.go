@@ -16,9 +16,11 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -250,6 +252,7 @@ func (n *Node) takeFolder(ctx context.Context) error {
 		}
 	}
 	o.Storage.OlderStart = olderStart(o.FS, o.Dir)
+	o.removeUnfinishedSaves()
 	if err = n.disks.probe(o.Dir, true); err == nil {
 		n.folder, err = format.Open(o.FS, o.Dir)
 	}
@@ -269,6 +272,25 @@ func (n *Node) takeFolder(ctx context.Context) error {
 		return errors.Join(err, n.unlock())
 	}
 	return nil
+}
+
+// removeUnfinishedSaves deletes the files that were about to replace one of the node's own when it crashed. They have the suffix ".new",
+// and nothing reads them. The caller has locked the data folder, and has written nothing yet.
+func (o *Options) removeUnfinishedSaves() {
+	own := sliceutil.Append([]string{metadataName, InitMark, "init.progress", "*.journal", "*.cache", "*.mark"}, smallfile.All, func(f smallfile.File) string { return f.Name })
+	dirs := sliceutil.Map([]string{"", "commitlog", "saved_caches", "cdc_raw", "hints", notice.DirName}, func(name string) string { return path.Join(o.Dir, name) })
+	for _, dir := range sliceutil.Append(dirs, o.externalFolders(), func(b externalFolder) string { return b.dir }) {
+		names, _ := o.FS.List(dir) // most of the folders are optional
+		for _, name := range names {
+			replaced, unfinished := strings.CutSuffix(name, ".new")
+			if unfinished && slices.ContainsFunc(own, func(pattern string) bool {
+				matches, _ := path.Match(pattern, replaced) // the patterns are well-formed
+				return matches
+			}) {
+				_ = o.FS.Remove(path.Join(dir, name)) // the next start tries again
+			}
+		}
+	}
 }
 
 // inspectFolder returns an error if the node must not use its folders, and changes nothing. If an operator has put a snapshot into the data

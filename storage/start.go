@@ -5,6 +5,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/event"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/internal/index"
@@ -184,7 +185,7 @@ func (e *Engine) voidReplacedIndexes() error {
 }
 
 // recallIndexes restores the build state of a table's indexes at startup. If an index is incomplete, it marks the table's indexes as not
-// built. It also deletes the files of dropped indexes.
+// built. It also deletes the files of dropped indexes, and those that no index lists.
 func (e *Engine) recallIndexes(st *table.Store, list []*table.Store) error {
 	v := st.Current()
 	whole := true
@@ -201,6 +202,7 @@ func (e *Engine) recallIndexes(st *table.Store, list []*table.Store) error {
 	if st.Tidy {
 		return nil
 	}
+	e.bg.Report(folder.RemoveUnlisted(sliceutil.Map(list, func(s *table.Store) *folder.Folder { return s.Folder })), "removal")
 	return folder.RemoveIndexes(e.opts.FS, st.Dir, dirs)
 }
 

@@ -82,3 +82,26 @@ func RemoveIndexes(fsys vfs.FS, dir string, keep []string) error {
 	}
 	return err
 }
+
+// RemoveUnlisted deletes the SSTables in the folders of a table's classic indexes that the manifest does not list, as after the loss of the
+// manifest. Nothing loads such files, because an index is built from its table. Call it only at startup, with all indexes of the table:
+// where the file system ignores case, two of them can share a folder.
+func RemoveUnlisted(indexes []*Folder) error {
+	for _, f := range indexes {
+		if f.Tidy {
+			continue
+		}
+		found, err := f.unlisted()
+		for _, other := range indexes {
+			entry := other.root.Manifest.Entry(other.ID)
+			found = slices.DeleteFunc(found, func(d sstable.Descriptor) bool { return strings.EqualFold(other.Dir, f.Dir) && entry.Lists(d) })
+		}
+		if err == nil && len(found) > 0 {
+			err = RemoveSSTables(f.root.FS, f.Dir, found...)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -35,6 +35,7 @@ var nodeFiles = []string{
 	"commitlog-*.log", "changes-*.log", "*.hints", "keys.cache", "rows.cache", manifest.Name, manifest.RunName, "archived.journal",
 	"restored.journal", "compactions.journal", "checkpoint.journal", "queues.journal", "notices-*.journal", "waiting-*.journal", "history-*.journal",
 	"metadata.log.*", "init.pending", "init.progress", "decommission.done", "audit-*.log", "audit-*.jsonl", "queries-*.fql",
+	"last-copy.mark", "undelivered-*",
 }
 
 // Folder is the content of a node's data directories before a start.
@@ -142,10 +143,6 @@ func (f *Folder) Look() error {
 // objection says why a file should not exist. It returns "" for a file that the node can account for.
 func (f *Folder) objection(name string, sstables map[listed]bool) string {
 	parts := inTable.FindStringSubmatch(name)
-	// A crash may leave the next version of one of the node's own files. Nothing reads it, and the next save of that file replaces it.
-	if replaced, ok := strings.CutSuffix(name, ".new"); ok && parts == nil && isNodeFile(replaced) {
-		return ""
-	}
 	if temporary.MatchString(name) && (parts == nil || !kept.MatchString(parts[3])) {
 		return "is temporary"
 	}

@@ -130,8 +130,6 @@ func TestDamage(t *testing.T) {
 
 func (c damageCase) run(r *rig) {
 	n := r.nodes[0]
-	// A node that has lost its manifest leaves the old SSTables of its indexes in place.
-	n.keepsStrays = c.kind.name == "manifest"
 	if c.when != afterKill && c.kind.name != "hints" { // a start would deliver the hints
 		if c.kind.name == "commitlog" {
 			r.syncOften()

@@ -71,8 +71,6 @@ type node struct {
 	usualAdmin bool
 	// cutsClients makes a kill end the connections of clients and tools at once, as it ends those of peers.
 	cutsClients bool
-	// keepsStrays says that a start may leave files for which the node cannot account.
-	keepsStrays bool
 	// process is the node's latest run, even while that starts. refused says that the hook has failed an operation of that run.
 	process atomic.Pointer[localring.Process]
 	refused atomic.Bool
@@ -245,7 +243,7 @@ func (n *node) launch(ctx context.Context, run *localring.Process) error {
 		return fmt.Errorf("%s: %w", n, err)
 	}
 	// A node whose disk fails cannot clean its folder.
-	if err := folder.Check(func() bool { return n.keepsStrays || n.refused.Load() || errors.Is(ctx.Err(), context.Canceled) }); err != nil {
+	if err := folder.Check(func() bool { return n.refused.Load() || errors.Is(ctx.Err(), context.Canceled) }); err != nil {
 		n.rig.t.Errorf("%s: %v", n, err)
 	}
 	return nil
