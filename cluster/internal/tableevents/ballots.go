@@ -24,7 +24,9 @@ func (g *Log) NoteRecovered(micros int64) error {
 }
 
 // Recovered reports whether NoteRecovered was called with the given time. A later time does not count, because it may come from a fast clock.
-func (f Records) Recovered(micros int64) bool { return micros == f.Millis(recoveredBallots, schema.UUID{}) }
+func (f Records) Recovered(micros int64) bool {
+	return micros == f.Millis(recoveredBallots, schema.UUID{})
+}
 
 // InheritForgotten takes over the forgotten ballots of a node whose Paxos state this node copies, unless that node has recovered them.
 func (g *Log) InheritForgotten(theirs Records) {
