@@ -18,6 +18,9 @@ import (
 // an SSTable that an operator has copied over one of those since the crash. So the manifest gets the name of a new SSTable before its first
 // file exists, and its digest before its TOC.txt exists. An SSTable with a TOC.txt and any other digest is the operator's.
 
+// MarkOf returns the mark of a finished SSTable, given the content of its Digest.crc32.
+func MarkOf(digest []byte) manifest.Mark { return manifest.Mark(digestNumber(digest)) }
+
 // NextName creates the folder and returns an unused name for an SSTable that a flush or a compaction writes. The writer must call
 // Finishing.
 func (f *Folder) NextName(needs sstable.Needs) (sstable.Descriptor, error) {
@@ -31,7 +34,7 @@ func (f *Folder) NextName(needs sstable.Needs) (sstable.Descriptor, error) {
 
 // Finishing is the sstable.WriterOptions.Finishing of an SSTable that NextName has named.
 func (f *Folder) Finishing(d sstable.Descriptor, digest []byte) error {
-	f.noteRewrite(d, manifest.Mark(digestNumber(digest)))
+	f.noteRewrite(d, MarkOf(digest))
 	return nil
 }
 
@@ -58,7 +61,7 @@ func (f *Folder) Received(d sstable.Descriptor) error {
 	if err != nil {
 		return err
 	}
-	return f.root.Manifest.Commit(manifest.Edit(nil).Begun(f.ID, d, manifest.Mark(digestNumber(digest))))
+	return f.root.Manifest.Commit(manifest.Edit(nil).Begun(f.ID, d, MarkOf(digest)))
 }
 
 // Bring puts SSTables of the folder "from" into this one, and returns them with their new names. They are not live yet. After an error, none
@@ -74,7 +77,7 @@ func (f *Folder) Bring(ctx context.Context, from string, list []manifest.Written
 			return nil, err
 		}
 		w.Descriptor = f.unusedName(w.Descriptor)
-		brought, ed = append(brought, w), ed.Begun(f.ID, w.Descriptor, manifest.Mark(digestNumber(digest)))
+		brought, ed = append(brought, w), ed.Begun(f.ID, w.Descriptor, MarkOf(digest))
 	}
 	err = f.root.Manifest.Commit(ed)
 	for i := 0; i < len(list) && err == nil; i++ {
@@ -164,7 +167,7 @@ func (f *Folder) isOverwritten(d sstable.Descriptor, mark manifest.Mark) bool {
 		return false
 	}
 	digest, err := sstable.ReadDigest(f.root.FS, f.Dir, d)
-	return err == nil && len(digest) > 0 && manifest.Mark(digestNumber(digest)) != mark
+	return err == nil && len(digest) > 0 && MarkOf(digest) != mark
 }
 
 // has reports whether the folder has a file.

@@ -205,7 +205,9 @@ func (o *Folder) writeParts(ctx context.Context, old manifest.Written, size int6
 	}
 	options := r.RewriteOptions(o.Table)
 	options.Level, options.RepairedAt, options.HostID = int32(old.Level), old.RepairedAt, &o.host
-	options.Finishing = o.root.Folder(o.Table.ID, o.Dir, false).Finishing
+	options.Finishing = func(d sstable.Descriptor, digest []byte) error {
+		return o.commit(manifest.Edit(nil).Begun(o.Table.ID, d, folder.MarkOf(digest)))
+	}
 	options.ExpectedKeys /= max(r.DataSize()/size, 1)
 	for p := source.Next(); p != nil; {
 		part := old
