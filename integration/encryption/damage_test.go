@@ -63,10 +63,11 @@ func TestDamagedArchive(t *testing.T) {
 		point := regexp.MustCompile(`restore_point_in_time=[\d: .]+`).FindString(s.refusesStart(largest+" is damaged", "No segment was applied"))
 		s.put("commitlog_archiving.properties", restore+point)
 		s.start()
-		if s.rows = s.query(s.node.Address, "SELECT k FROM shop.items"); s.rows < 50 || s.rows > 300 {
-			t.Fatalf("%s: %d rows are restored", keys, s.rows)
+		const truncated = 10 // the first TRUNCATE lies before the point in time
+		if s.rows = truncated + s.query(s.node.Address, "SELECT k FROM shop.items"); s.rows < 50 || s.rows > 300 {
+			t.Fatalf("%s: the rows up to %d are restored", keys, s.rows)
 		}
-		if s.checkRows(s.node.Address); keys == "encrypted" {
+		if s.checkRowsAfter(s.node.Address, truncated); keys == "encrypted" {
 			keyless := newSite(t)
 			keyless.configure("[plain]")
 			keyless.put("commitlog_archiving.properties", restore)

@@ -170,13 +170,19 @@ func (s *site) write(rows int) {
 // checkRows fails the test unless a server has exactly the rows that were written.
 func (s *site) checkRows(address string) {
 	s.Helper()
-	for _, i := range []int{1, s.rows / 2, s.rows} {
+	s.checkRowsAfter(address, 0)
+}
+
+// checkRowsAfter is checkRows for a table from which the given number of first rows were truncated.
+func (s *site) checkRowsAfter(address string, truncated int) {
+	s.Helper()
+	for _, i := range []int{truncated + 1, (truncated + s.rows) / 2, s.rows} {
 		if s.query(address, fmt.Sprintf("SELECT k FROM shop.items WHERE k = '%s key %d' AND %[1]s_column = '%[3]s' ALLOW FILTERING", marker, i, value(i))) != 1 {
 			s.Fatalf("row %d is missing or wrong", i)
 		}
 	}
-	if got := s.query(address, "SELECT k FROM shop.items"); got != s.rows {
-		s.Fatalf("the table has %d of %d rows", got, s.rows)
+	if got := s.query(address, "SELECT k FROM shop.items"); got != s.rows-truncated {
+		s.Fatalf("the table has %d of %d rows", got, s.rows-truncated)
 	}
 }
 
