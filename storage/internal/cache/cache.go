@@ -129,8 +129,8 @@ func (c *Cache) Page(file uint64, page int64) []byte {
 	return c.shard(h).get(k, uint32(h))
 }
 
-// Wants reports whether a page that is not cached should be added. A full cache admits pages that it has evicted lately, and a sample of
-// the others. If the cache admitted all pages, every random read of a large table would allocate one page and evict another.
+// Wants reports whether a page that is not cached should be added. A full cache admits pages that it has lately evicted or refused, and
+// a sample of the others. If it admitted all, every random read of a large table would allocate one page and evict another.
 func (c *Cache) Wants(file uint64, page, size int64) bool {
 	if c == nil {
 		return false

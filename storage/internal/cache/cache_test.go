@@ -319,3 +319,33 @@ func TestWants(t *testing.T) {
 		t.Errorf("%d pages of the new hot set are missing", missed)
 	}
 }
+
+// TestHotPagesEnterQuickly checks that a full cache takes the few hot pages of a new SSTable after a few misses, although random reads
+// go on and are mostly turned away.
+func TestHotPagesEnterQuickly(t *testing.T) {
+	const size, fit, hot = 16 << 10, 1000, 50
+	c, r := NewPages(size*fit), rand.New(rand.NewPCG(5, 6))
+	var missed, taken [3]int // for each file
+	read := func(file uint64, n int64) {
+		if c.Page(file, n) != nil {
+			return
+		}
+		if missed[file]++; c.Wants(file, n, size) {
+			c.PutPage(file, n, page(file, n, size))
+			taken[file]++
+		}
+	}
+	for n := range int64(fit) {
+		c.PutPage(1, n, page(1, n, size))
+	}
+	for range 100 * hot {
+		read(1, r.Int64N(10*fit))
+		read(2, r.Int64N(hot))
+	}
+	if missed[2] > 6*hot {
+		t.Errorf("%d hot pages were missed %d times", hot, missed[2])
+	}
+	if taken[1] > missed[1]/10 {
+		t.Errorf("the cache took %d of %d pages that were read at random", taken[1], missed[1])
+	}
+}

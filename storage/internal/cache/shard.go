@@ -21,6 +21,8 @@ type shard struct {
 	// shard.turn gives each eviction a number.
 	ghosts []ghost
 	turn   uint32
+	// refused has the hashes of the pages that the shard has lately not admitted. It changes under the read lock.
+	refused []atomic.Uint32
 	// These counters change under the read lock.
 	hits, misses atomic.Int64
 	evicted      int64
@@ -60,8 +62,10 @@ const (
 	overhead = 160
 	// A shard remembers one evicted page (a ghost) for every ghostPage bytes of its size.
 	ghostPage = 8 << 10
-	// A full shard admits only a sample of new pages: one in 1<<admitBits. Pages that it has evicted recently are always admitted.
+	// A full shard admits only a sample of new pages: one in 1<<admitBits. Pages that it has lately evicted or refused are always admitted.
 	admitBits = 5
+	// A shard remembers far fewer refusals than it has pages. Otherwise random reads of a large table would often find theirs.
+	ghostsPerRefusal = 16
 )
 
 func (s *shard) init(limit int64) {
@@ -78,13 +82,13 @@ func (s *shard) bound(limit int64) {
 	}
 }
 
-// This method allocates the shard's ghosts, which record the recently evicted pages.
+// remember allocates the records of the pages that were lately evicted or refused.
 func (s *shard) remember() {
 	n := 64
 	for int64(n)*ghostPage < s.limit {
 		n *= 2
 	}
-	s.ghosts = make([]ghost, n)
+	s.ghosts, s.refused = make([]ghost, n), make([]atomic.Uint32, n/ghostsPerRefusal)
 }
 
 func (s *shard) get(k pageKey, hash uint32) []byte {
@@ -111,7 +115,10 @@ func (s *shard) wants(hash uint32, size int64) bool {
 	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.hasRoom(size) || s.ghosts != nil && s.ghostOf(hash) != nil
+	if room := s.hasRoom(size); room || s.ghosts == nil {
+		return room
+	}
+	return s.ghostOf(hash) != nil || s.refused[hash&uint32(len(s.refused)-1)].Swap(hash) == hash
 }
 
 func (s *shard) hasRoom(size int64) bool { return s.small.bytes+s.main.bytes+size+overhead <= s.limit }
