@@ -91,3 +91,25 @@ func TestBulkReadsRemovedFile(t *testing.T) {
 		t.Errorf("the file is read wrongly, or is not cached afterwards: %v", err)
 	}
 }
+
+// TestPour checks that a poured file is whole and is not cached, and that a source which ends early is an error.
+func TestPour(t *testing.T) {
+	dir, content := uncachedFile(t)
+	f, err := os.CreateTemp(dir, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if err := Pour(f, bytes.NewReader(content), int64(len(content))); err != nil {
+		t.Fatal(err)
+	}
+	if share := (&osFile{File: f}).Cached(); share > 0.25 {
+		t.Errorf("%.2f of the file is in the cache", share)
+	}
+	if got, err := os.ReadFile(f.Name()); err != nil || !bytes.Equal(got, content) {
+		t.Errorf("the file has %d of %d bytes, or other ones: %v", len(got), len(content), err)
+	}
+	if err := Pour(f, bytes.NewReader(content), int64(len(content))+1); !errors.Is(err, io.EOF) {
+		t.Errorf("a short source gives %v", err)
+	}
+}

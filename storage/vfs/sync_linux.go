@@ -18,3 +18,10 @@ func syncData(f *os.File) error {
 		}
 	}
 }
+
+// syncsCheaply reports whether a sync writes only what has changed, and lets the writing go on. That is not so where FUSE stands for an
+// object store: some such file systems upload the whole file at each sync, and others end the upload at the first.
+func syncsCheaply(f *os.File) bool {
+	var volume unix.Statfs_t
+	return unix.Fstatfs(int(f.Fd()), &volume) == nil && volume.Type != unix.FUSE_SUPER_MAGIC
+}

@@ -32,10 +32,7 @@ func (d directory) Put(_ context.Context, key string, size int64, r io.Reader) e
 	if err != nil {
 		return err
 	}
-	if _, err = io.CopyN(f, r, size); err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
+	if err = errors.Join(vfs.Pour(f, r, size), f.Close()); err == nil {
 		err = os.Rename(f.Name(), d.path(key))
 	}
 	if err != nil {
