@@ -24,7 +24,5 @@ func (c *Conn) quiesced() bool {
 func (c *Conn) speak() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.queue) > 0 {
-		c.startFlushLocked()
-	}
+	c.startFlushLocked()
 }

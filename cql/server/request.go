@@ -156,7 +156,7 @@ func (r *Request) Reply(op wire.Opcode, buf []byte) {
 	}
 	if r.moved {
 		if r.watched.end.CompareAndSwap(unanswered, answered) || r.watched.end.Load() == answered { // see replyError
-			c.enqueue(out)
+			c.add(out, false) // Request.ran writes it
 		} else {
 			putOutput(out)
 		}
@@ -261,7 +261,7 @@ func (c *Conn) countRunning(r *Request, in *chunk) {
 func (r *Request) cost() int64 { return int64(len(r.Body)) + requestCost }
 
 // Go detaches r, and runs f on another goroutine. If the client has many unread answers, f starts only after the client has read enough of
-// them. f must answer r. If f panics, the client gets a server error. The Watch sets a timeout: if f makes no progress for that long, the
+// them. f must answer r, and the answer is sent when f has returned. If f panics, the client gets a server error. The Watch sets a timeout: if f makes no progress for that long, the
 // client gets the Watch's error.
 func (r *Request) Go(w Watch, f func()) {
 	r.enterOverflow()
@@ -323,7 +323,11 @@ func (r *Request) ran() {
 		c.srv.lost.Add(-1)
 		return
 	}
-	c.left()
+	// This goroutine is free now, so it writes the answer. To hand the answer to another goroutine would wake another core.
+	writes := c.claimFlush()
+	if c.left(); writes {
+		c.drainQueue()
+	}
 }
 
 var errUnanswered = fmt.Errorf("the request was not answered")

@@ -38,7 +38,10 @@ func (c *Conn) tailLocked() *wire.Output {
 }
 
 // enqueue queues the answer in the given buffer, and takes ownership of the buffer. It is safe for concurrent use.
-func (c *Conn) enqueue(out *wire.Output) {
+func (c *Conn) enqueue(out *wire.Output) { c.add(out, true) }
+
+// add is enqueue. If "send" is false, it starts no goroutine that writes the queue, and the caller must call claimFlush soon.
+func (c *Conn) add(out *wire.Output, send bool) {
 	single := out.Single()
 	if len(single) > smallReply {
 		single = nil
@@ -60,7 +63,9 @@ func (c *Conn) enqueue(out *wire.Output) {
 		c.queue = append(c.queue, out)
 		c.open = false
 	}
-	c.startFlushLocked()
+	if send {
+		c.startFlushLocked()
+	}
 	c.mu.Unlock()
 	if single != nil {
 		putOutput(out)
@@ -133,17 +138,39 @@ func (c *Conn) awaitReader() {
 
 // startFlushLocked starts a goroutine that writes the queue, unless there is one or answers are held back.
 func (c *Conn) startFlushLocked() {
-	if !c.flushing && (c.queueBytes > quiesceBytes || !c.quiesced()) {
-		c.flushing = true
-		c.flushers.Add(1)
+	if c.claimFlushLocked() {
 		c.srv.workers.Go(c.drainQueue)
 	}
 }
 
+// claimFlush reports whether the caller must call drainQueue. That is so if answers wait, no other goroutine writes them, and they are
+// not held back.
+func (c *Conn) claimFlush() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.claimFlushLocked()
+}
+
+func (c *Conn) claimFlushLocked() bool {
+	if c.flushing || len(c.queue) == 0 || c.queueBytes <= quiesceBytes && c.quiesced() {
+		return false
+	}
+	c.flushing = true
+	c.flushers.Add(1)
+	return true
+}
+
+// worthGathering is the least number of running requests whose answers a write waits for. To yield wakes an idle core, which costs more
+// than the few writes that it could save.
+const worthGathering = 4
+
+// drainQueue writes the queue until it is empty.
 func (c *Conn) drainQueue() {
 	defer c.flushers.Done()
 	for {
-		runtime.Gosched() // let other goroutines add their answers, so that one write sends all of them
+		if c.flying.Load() >= worthGathering {
+			runtime.Gosched() // let other goroutines add their answers, so that one write sends all of them
+		}
 		c.wmu.Lock()
 		queue, n := c.takeQueue(true)
 		if len(queue) == 0 {
