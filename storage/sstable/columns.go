@@ -16,7 +16,7 @@ import (
 )
 
 // This file connects ColumnCompressor to the writer. If an SSTable has a primer, Data.db holds one copy of it before the first chunk, and
-// another as an additional chunk behind the last one. A copy is the primer's length as a big-endian uint32, and then its stored form.
+// another as an additional chunk after the last one. A copy is the primer's length as a big-endian uint32, and then its stored form.
 
 const (
 	// columnClass is the name of the compressor, without its package.

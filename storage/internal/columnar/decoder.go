@@ -270,7 +270,7 @@ func (d *decoder) value(s *step) uint64 {
 	return d.values[i]
 }
 
-// writeString writes a span of the text, and returns the offset behind it, or -1.
+// writeString writes a span of the text, and returns the offset after it, or -1.
 func (d *decoder) writeString(at int, span uint64) int {
 	const short = 32
 	from, n := span>>32, uint64(uint32(span))

@@ -72,7 +72,7 @@ func openLedger(l *Load, job string, continuable bool) (*ledger, error) {
 	} else if found, err := readProgress(g.progressFile, &g.state); err != nil {
 		return nil, fmt.Errorf("%w\n--restart begins anew", err)
 	} else if s := &g.state; found {
-		// The earlier run has stopped for its rejected rows, so the user may have removed their cause. The rows behind them are loaded
+		// The earlier run has stopped for its rejected rows, so the user may have removed their cause. The rows after them are loaded
 		// again too, because the later row of a key must win.
 		if g.tooManyRejects() {
 			*s = loadState{Counts: Counts{Loaded: s.CleanRows}, Place: s.CleanPlace, CleanPlace: s.CleanPlace, CleanRows: s.CleanRows}
