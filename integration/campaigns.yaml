@@ -598,9 +598,9 @@ benchmarks:
   - name: upkeep
     shows: Three nodes serve a fixed rate through a compaction, a repair and a backup, with ten times the data that their caches hold.
     needs: Linux, git, Java and Maven
-    takes: an hour and a half
+    takes: 70 minutes
     make: guided .cache/helenus-40fd4248
-    run: $GO -C integration run ./bench -upkeep 20m -rate 2000 -before "$PWD/.cache/helenus-40fd4248" $BENCHFLAGS "$HELENUS_BIN"
+    run: $GO -C integration run ./bench -upkeep 20m -rate 1000 -caches 64 -before "$PWD/.cache/helenus-40fd4248" $BENCHFLAGS "$HELENUS_BIN"
 
   - name: serial
     shows: A request has time that only one core can spend, on one node and on three. One connection runs on one core and on two.
