@@ -6,8 +6,8 @@
 //
 // Each connection has one goroutine. It reads all available data, handles the requests one after another, and writes
 // their answers together, so a client that pipelines requests needs two system calls for many of them. Requests that
-// have to wait are moved to other goroutines with Request.Detach or Request.Go. Their answers are queued and written by
-// a second goroutine, which only exists while there is something to write. An idle connection holds no large buffers.
+// have to wait are moved to other goroutines with Request.Detach or Request.Go. Their answers are queued, and written by
+// a goroutine that has finished its request, or by one that exists only for that. An idle connection holds no large buffers.
 // A connection that receives many prepared statements at once shares them with idle cores.
 //
 // Limits restricts every resource that a peer can use. One goroutine checks the timeouts of all connections

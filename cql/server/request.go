@@ -261,8 +261,8 @@ func (c *Conn) countRunning(r *Request, in *chunk) {
 func (r *Request) cost() int64 { return int64(len(r.Body)) + requestCost }
 
 // Go detaches r, and runs f on another goroutine. If the client has many unread answers, f starts only after the client has read enough of
-// them. f must answer r, and the answer is sent when f has returned. If f panics, the client gets a server error. The Watch sets a timeout: if f makes no progress for that long, the
-// client gets the Watch's error.
+// them. f must answer r, and the answer is sent at the latest when f has returned. If f panics, the client gets a server error. The Watch
+// sets a timeout: if f makes no progress for that long, the client gets the Watch's error.
 func (r *Request) Go(w Watch, f func()) {
 	r.enterOverflow()
 	r.Detach()

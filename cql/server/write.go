@@ -160,8 +160,8 @@ func (c *Conn) claimFlushLocked() bool {
 	return true
 }
 
-// worthGathering is the least number of running requests whose answers a write waits for. To yield wakes an idle core, which costs more
-// than the few writes that it could save.
+// worthGathering is the least number of running requests at which the writer of a queue first yields to them. A yield wakes an idle core,
+// which costs more than the writes that it could save with fewer requests.
 const worthGathering = 4
 
 // drainQueue writes the queue until it is empty.
