@@ -18,6 +18,7 @@ const (
 	HugePages      Prerequisite = "huge pages on request"
 	Namespaces     Prerequisite = "user and network namespaces"
 	Addresses      Prerequisite = "loopback addresses besides 127.0.0.1"
+	Disk           Prerequisite = "a temporary folder or a cache folder on ext4 or XFS"
 	Gofmt          Prerequisite = "gofmt and a shell"
 	PlainProgram   Prerequisite = "a program without build tags in HELENUS_BIN"
 	NoRaceDetector Prerequisite = "a build without the race detector, which distorts time and memory"

@@ -7,25 +7,26 @@ import (
 	"math/rand/v2"
 	"os"
 	"path"
+	"slices"
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // folderOnDisk returns a new folder on ext4 or XFS, whose use of the cache is known. Many systems keep their temporary folder in memory, so
 // the user's cache folder is tried too.
 func folderOnDisk(t *testing.T) string {
 	caches, _ := os.UserCacheDir() // an empty name fails below
-	for _, parent := range []string{os.TempDir(), caches} {
+	parents := []string{os.TempDir(), caches}
+	i := slices.IndexFunc(parents, func(parent string) bool {
 		var volume unix.Statfs_t
-		if err := unix.Statfs(parent, &volume); err != nil || volume.Type != unix.EXT4_SUPER_MAGIC && volume.Type != unix.XFS_SUPER_MAGIC {
-			continue
-		}
-		t.Setenv("TMPDIR", parent)
-		return t.TempDir()
-	}
-	t.Skip("neither the temporary folder nor the cache folder is on ext4 or XFS")
-	return ""
+		return unix.Statfs(parent, &volume) == nil && (volume.Type == unix.EXT4_SUPER_MAGIC || volume.Type == unix.XFS_SUPER_MAGIC)
+	})
+	harness.Need(t, harness.Disk, i >= 0)
+	t.Setenv("TMPDIR", parents[i])
+	return t.TempDir()
 }
 
 // uncachedFile writes a file of an odd size that is not in the system's cache.
