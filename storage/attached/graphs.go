@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"maps"
 	"slices"
 
 	"github.com/helenusdb/helenus/storage/vector"
@@ -16,7 +17,9 @@ func (b *Build) WriteGraphs(to io.Writer) (err error) {
 	if d.Rows, err = w.copyParts(b.Old.Rows); err != nil {
 		return err
 	}
-	for signature, old := range b.Old.Indexes {
+	// A fixed order gives equal rows an equal layout, and so a search costs the same in each run.
+	for _, signature := range slices.Sorted(maps.Keys(b.Old.Indexes)) {
+		old := b.Old.Indexes[signature]
 		copies, err := w.copyParts(old)
 		if err != nil {
 			return err

@@ -117,7 +117,7 @@ func (w *window) page(i int64) (b []byte, mine bool, err error) {
 		w.before, w.latest = w.latest, heldPage{b, i}
 		return b, false, nil
 	}
-	if w.chunks.sparing = w.sparing; !w.sparing && p.cache.Wants(p.id, i, p.step) {
+	if w.chunks.sparing = w.sparing; !w.sparing && (p.cache.Wants(p.id, i, p.step) || p.cache.MissedAgain(p.id, i)) {
 		if b, err = w.load(nil, i); err == nil {
 			p.cache.PutPage(p.id, i, b)
 			w.before, w.latest = w.latest, heldPage{b, i}

@@ -129,14 +129,25 @@ func (c *Cache) Page(file uint64, page int64) []byte {
 	return c.shard(h).get(k, uint32(h))
 }
 
-// Wants reports whether a page that is not cached should be added. A full cache admits pages that it has lately evicted or refused, and
-// a sample of the others. If it admitted all, every random read of a large table would allocate one page and evict another.
+// Wants reports whether a page that is not cached should be added. A full cache admits pages that it has evicted lately, and a sample of
+// the others. If the cache admitted all pages, every random read of a large table would allocate one page and evict another.
 func (c *Cache) Wants(file uint64, page, size int64) bool {
 	if c == nil {
 		return false
 	}
 	h := pageKey{file, uint64(page)}.hash()
 	return c.shard(h).wants(uint32(h), size)
+}
+
+// MissedAgain records that the cache did not want a page, and reports whether that has also happened shortly before. Such a page is
+// probably hot, and should be added after all. Only readers that miss a page once in a query may ask. An index search misses a page once
+// for each item in it, so one search would make many pages seem hot.
+func (c *Cache) MissedAgain(file uint64, page int64) bool {
+	if c == nil {
+		return false
+	}
+	h := pageKey{file, uint64(page)}.hash()
+	return c.shard(h).missedAgain(uint32(h))
 }
 
 // PutPage caches a page, which must not change any more. It ignores pages that are too large for the cache.

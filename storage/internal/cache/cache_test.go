@@ -330,7 +330,7 @@ func TestHotPagesEnterQuickly(t *testing.T) {
 		if c.Page(file, n) != nil {
 			return
 		}
-		if missed[file]++; c.Wants(file, n, size) {
+		if missed[file]++; c.Wants(file, n, size) || c.MissedAgain(file, n) {
 			c.PutPage(file, n, page(file, n, size))
 			taken[file]++
 		}

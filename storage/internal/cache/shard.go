@@ -62,7 +62,7 @@ const (
 	overhead = 160
 	// A shard remembers one evicted page (a ghost) for every ghostPage bytes of its size.
 	ghostPage = 8 << 10
-	// A full shard admits only a sample of new pages: one in 1<<admitBits. Pages that it has lately evicted or refused are always admitted.
+	// A full shard admits only a sample of new pages: one in 1<<admitBits. Pages that it has evicted recently are always admitted.
 	admitBits = 5
 	// A shard remembers far fewer refusals than it has pages. Otherwise random reads of a large table would often find theirs.
 	ghostsPerRefusal = 16
@@ -115,10 +115,13 @@ func (s *shard) wants(hash uint32, size int64) bool {
 	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if room := s.hasRoom(size); room || s.ghosts == nil {
-		return room
-	}
-	return s.ghostOf(hash) != nil || s.refused[hash&uint32(len(s.refused)-1)].Swap(hash) == hash
+	return s.hasRoom(size) || s.ghosts != nil && s.ghostOf(hash) != nil
+}
+
+func (s *shard) missedAgain(hash uint32) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.refused != nil && s.refused[hash&uint32(len(s.refused)-1)].Swap(hash) == hash
 }
 
 func (s *shard) hasRoom(size int64) bool { return s.small.bytes+s.main.bytes+size+overhead <= s.limit }
