@@ -43,6 +43,8 @@ type call struct {
 	lane  Lane
 	begun int64
 	cost  cost.Sink
+	// replaced is the connection that has carried the request, once the lane has changed to another one. Until then it is nil.
+	replaced *link
 }
 
 // outbound is the sending side of one of the three connections to a peer (see Lane). It has a goroutine that connects and writes, but only
@@ -104,7 +106,7 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error), sink 
 	case o.size > p.m.limits.MaxMessage:
 		return ErrTooLarge
 	case done != nil:
-		if o.id = p.calls.add(call{done, o.verb, lane, o.queued, sink}, o.deadline); o.id == 0 {
+		if o.id = p.calls.add(call{done: done, verb: o.verb, lane: lane, begun: o.queued, cost: sink}, o.deadline); o.id == 0 {
 			return ErrOverload
 		}
 	}
@@ -283,21 +285,28 @@ func (p *peer) lose(lane Lane, c *link) {
 	p.mu.Lock()
 	if l.conn != c {
 		p.mu.Unlock()
+		p.loseReplaced(c)
 		return
 	}
 	l.conn = nil
-	waiting := make(map[uint64]bool, len(l.queue))
-	for i := range l.queue {
-		if l.queue[i].answer {
-			waiting[l.queue[i].id] = true
-		}
-	}
-	lost := p.calls.removeIf(func(id uint64, c *call) bool { return c.lane == lane && !waiting[id] }, nil)
+	lost := p.calls.removeIf(p.sentOnLocked(lane), nil)
 	p.mu.Unlock()
 	for i := range lost {
 		lost[i].done(nil, ErrLost)
 	}
 	p.m.watch(p.addr, true)
+}
+
+// sentOnLocked returns a function that reports whether a call has left the queue of the given lane.
+func (p *peer) sentOnLocked(lane Lane) func(id uint64, c *call) bool {
+	queue := p.lanes[lane].queue
+	waiting := make(map[uint64]bool, len(queue))
+	for i := range queue {
+		if queue[i].answer {
+			waiting[queue[i].id] = true
+		}
+	}
+	return func(id uint64, c *call) bool { return c.lane == lane && !waiting[id] }
 }
 
 // begin registers a call that this node makes to itself, and counts the call's goroutine as running. The returned id is 0 if no answer is

@@ -113,6 +113,15 @@ func (p *pending[T]) expire(now int64, over []T) []T {
 	return over
 }
 
+// all yields each value with its id. The caller may change the value, but must not add or remove any.
+func (p *pending[T]) all(yield func(id uint64, value *T) bool) {
+	for at := 0; p.count > 0 && at < len(p.slots); at++ {
+		if s := &p.slots[at]; s.id != 0 && !yield(s.id, &s.value) {
+			return
+		}
+	}
+}
+
 // removeIf removes the matching values, and appends them to the given slice.
 func (p *pending[T]) removeIf(is func(id uint64, value *T) bool, removed []T) []T {
 	for at := range p.slots {

@@ -26,11 +26,11 @@ func (m *Messenger) Progress(peer netip.AddrPort) Progress {
 	defer p.mu.Unlock()
 	out := p.progress
 	p.progress = Progress{Distance: out.Distance}
-	for i := 0; p.calls.count > 0 && i < len(p.calls.slots); i++ {
-		if s := &p.calls.slots[i]; s.id != 0 && s.value.verb.trait().pace != unhurried {
-			out.Waiting = max(out.Waiting, time.Duration(now-s.value.begun))
-			if s.value.verb.trait().pace == awaited {
-				out.DataWaiting = max(out.DataWaiting, time.Duration(now-s.value.begun))
+	for _, c := range p.calls.all {
+		if pace := c.verb.trait().pace; pace != unhurried {
+			out.Waiting = max(out.Waiting, time.Duration(now-c.begun))
+			if pace == awaited {
+				out.DataWaiting = max(out.DataWaiting, time.Duration(now-c.begun))
 			}
 		}
 	}

@@ -43,23 +43,44 @@ func (p *peer) redial(lane Lane, old *link) {
 		return
 	}
 	l.stats.SuccessfulConnectionAttempts++
-	l.replace(c, p.m.clock())
+	p.replaceLocked(lane, c)
 	// No request on the lane for large messages is answered at once, so that lane cannot notice by itself that its connection has died.
 	if lane == Urgent && p.lanes[Large].conn != nil {
-		p.lanes[Large].replace(nil, p.m.clock())
+		p.replaceLocked(Large, nil)
 	}
 	p.retryLocked()
 	p.m.running.Add(1)
 	go p.listen(lane, c)
 }
 
-// replace makes the lane send on another connection. With nil, the lane connects when it has something to send.
-func (l *outbound) replace(next *link, now int64) {
+// replaceLocked makes a lane send on another connection. With nil, the lane connects when it has something to send.
+func (p *peer) replaceLocked(lane Lane, next *link) {
+	l, sent := &p.lanes[lane], p.sentOnLocked(lane)
+	for id, c := range p.calls.all {
+		if c.replaced == nil && sent(id, c) {
+			c.replaced = l.conn
+		}
+	}
 	l.closeReplaced()
 	// The deadline frees the lane's goroutine if that is stuck in a write. Setting it fails only on a closed connection.
 	_ = l.conn.SetWriteDeadline(time.Now().Add(redialAfter))
-	l.conn, l.replaced, l.redialled = next, l.conn, now
+	l.conn, l.replaced, l.redialled = next, l.conn, p.m.clock()
 	l.silentSince.Store(0)
+}
+
+// loseReplaced fails the calls whose answers were due on a replaced connection that has ended. Otherwise they would wait for their
+// timeouts, which for a repair is an hour. Their peer has been silent, so they count as expired.
+func (p *peer) loseReplaced(old *link) {
+	now := p.m.clock()
+	p.mu.Lock()
+	lost := p.calls.removeIf(func(_ uint64, c *call) bool { return c.replaced == old }, nil)
+	for i := range lost {
+		p.progress.noteExpiry(&lost[i], now)
+	}
+	p.mu.Unlock()
+	for i := range lost {
+		lost[i].done(nil, ErrLost)
+	}
 }
 
 func (l *outbound) closeReplaced() {
