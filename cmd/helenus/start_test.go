@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/harness/site"
 	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
@@ -123,7 +124,7 @@ func TestNoFalseSecurity(t *testing.T) {
 type servedNode struct {
 	cmd  *exec.Cmd
 	addr string
-	out  bytes.Buffer
+	out  site.Log
 }
 
 func start(t *testing.T, cmd *exec.Cmd) *servedNode {
