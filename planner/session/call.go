@@ -370,6 +370,10 @@ func (k *call) serveExecute() {
 			k.c.warnUse(k.r, used, st, false)
 		}
 	}
+	// Before protocol v5, some drivers keep the old result columns when they prepare again. They do use the columns that an answer describes.
+	if st.retyped() && k.r.Version < cql.V5 {
+		p.Flags &^= wire.FlagSkipMetadata
+	}
 	k.h.counters.executed.Add(1)
 	k.env.Literals = st.literals
 	k.run(st, true, p)
@@ -426,6 +430,7 @@ func (k *call) servePrepare() {
 				"writing them into statements, or raise prepared_statements_cache_size", slog.Int64("cache_mib", k.h.o.PreparedBytes>>20))
 		})
 	}
+	k.c.learnTypes(st)
 	answer := wire.Prepared{
 		ID: st.id[:], ResultMetadataID: st.resultID, Variables: st.variables, PartitionKey: st.plan.PKIndexes, Result: st.result,
 	}

@@ -120,6 +120,8 @@ type Handler struct {
 	node     planner.Env
 	prepared *cache[[16]byte]
 	plans    *cache[string]
+	// histories tells which prepared statements have had other types.
+	histories typeHistories
 	// followed is the schema that the last call of SchemaChanged has handled.
 	followed  atomic.Pointer[schema.Snapshot]
 	manyCores bool
@@ -182,7 +184,13 @@ func (h *Handler) SchemaChanged(snap *schema.Snapshot) {
 		return
 	}
 	if old == nil || altersTables(old, snap) {
-		h.prepared.retain(func(st *statement) bool { return !st.stale(snap) })
+		h.prepared.retain(func(st *statement) bool {
+			stale := st.stale(snap)
+			if stale {
+				h.histories.keep(st.id, st.history)
+			}
+			return !stale
+		})
 	}
 	h.plans.retain(func(st *statement) bool { return false })
 }
@@ -246,6 +254,8 @@ type conn struct {
 	keyspace string
 	// warned is true once the client has been warned about a prepared statement without a keyspace.
 	warned bool
+	// learned holds, by id, the signatures with which this connection has prepared the statements whose types have changed.
+	learned map[[16]byte]signature
 }
 
 // Closed implements server.ConnHandler.
@@ -379,6 +389,7 @@ func (h *Handler) prepare(snap *schema.Snapshot, keyspace, text string, tab *ram
 		st.keyspace = keyspace
 	}
 	st.id = preparedID(keyspace, text, st.qualified)
+	h.noteTypes(st)
 	st.literals = sliceutil.Append(st.literals, p.Literals, func(l parser.Literal) string { return l.Text })
 	return st, nil
 }
@@ -393,7 +404,7 @@ type recent struct {
 }
 
 // byID returns a prepared statement. It creates a new plan if the schema has changed without invalidating the
-// statement.
+// statement. The error is Unprepared if the client may know the statement with other types than it has now.
 func (k *call) byID(id []byte) (*statement, error) {
 	h := k.h
 	if len(id) != 16 {
@@ -411,6 +422,7 @@ func (k *call) byID(id []byte) (*statement, error) {
 	// request that created the plan. So a later request cannot reuse the plan.
 	_, once := st.plan.Body.(*planner.SchemaPlan)
 	if snap := h.o.Backend.Schema(); once || st.plan.SchemaEpoch != snap.Epoch {
+		h.histories.keep(key, st.history)
 		if st.stale(snap) {
 			h.prepared.remove(key)
 			return nil, cql.UnpreparedError(id)
@@ -425,6 +437,9 @@ func (k *call) byID(id []byte) (*statement, error) {
 		again.id = st.id
 		st = again
 		h.prepared.put(key, st, st.weigh(len(st.text), len(st.literals)))
+	}
+	if st.retyped() && !k.c.knowsTypes(st) {
+		return nil, cql.UnpreparedError(id)
 	}
 	last.id, last.st, last.epoch = key, st, epoch
 	if last.uses++; last.uses%touchEvery == 0 {

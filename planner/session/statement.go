@@ -25,6 +25,9 @@ type statement struct {
 	// statement names its table's keyspace itself, or if no keyspace was in use.
 	text, keyspace string
 	id             [16]byte
+	// Only a prepared statement has a signature and a history.
+	signature signature
+	history   *typeHistory
 	// literals holds the texts of the statement's own literals, in the order in which the statement has them.
 	literals []string
 	// qualified is true if the statement's text names its keyspace.

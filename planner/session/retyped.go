@@ -1,0 +1,86 @@
+package session
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/wire"
+)
+
+// A schema change can give a prepared statement other types, while its id stays the same. A client that still has the old types would
+// encode values and decode rows wrongly. It is not enough to forget the statement, because the first client that prepares it again would
+// hide the change from all others. So once the types of a statement have changed, each connection must prepare it for itself. Drivers
+// prepare a statement on the connection that has answered Unprepared.
+
+// signature identifies the names and types of a statement's bind markers and result columns.
+type signature struct{ markers, result [16]byte }
+
+// typeHistory is shared by all plans that have had one prepared id.
+type typeHistory struct {
+	first signature
+	// changed is true once any of the plans has had another signature than the first.
+	changed atomic.Bool
+}
+
+// typeHistories finds the history of a prepared id, also after the statement has left the cache. It is safe for concurrent use.
+type typeHistories struct {
+	mu sync.Mutex
+	// When "recent" is full, it replaces "older". So at least the last maxHistories ids are known.
+	recent, older map[[16]byte]*typeHistory
+}
+
+// maxHistories is about the number of statements that fit into a cache of the default size.
+const maxHistories = defaultCacheBytes / entryBytes
+
+// keep stores the history of an id unless one is known already, and returns the stored history.
+func (t *typeHistories) keep(id [16]byte, history *typeHistory) *typeHistory {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if known := t.recent[id]; known != nil {
+		return known
+	}
+	if known := t.older[id]; known != nil {
+		history = known
+	}
+	if t.recent == nil || len(t.recent) >= maxHistories {
+		t.older, t.recent = t.recent, map[[16]byte]*typeHistory{}
+	}
+	t.recent[id] = history
+	return history
+}
+
+// noteTypes gives a new plan of a prepared statement its signature and its history.
+func (h *Handler) noteTypes(st *statement) {
+	st.signature = signature{markers: wire.MetadataID(st.variables), result: st.resultID}
+	history := &typeHistory{first: st.signature}
+	if cached := h.prepared.get(st.id); cached != nil {
+		history = cached.history
+	}
+	st.history = h.histories.keep(st.id, history)
+	if st.signature != st.history.first {
+		st.history.changed.Store(true)
+	}
+}
+
+// retyped reports whether clients may know the prepared statement s with other types than it has now.
+func (s *statement) retyped() bool { return s.history.changed.Load() }
+
+// learnTypes records that the client gets the types of st in the answer to a PREPARE.
+func (c *conn) learnTypes(st *statement) {
+	if !st.retyped() {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.learned == nil || len(c.learned) >= maxHistories {
+		c.learned = map[[16]byte]signature{}
+	}
+	c.learned[st.id] = st.signature
+}
+
+// knowsTypes reports whether the client may execute st without preparing it again.
+func (c *conn) knowsTypes(st *statement) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.learned[st.id] == st.signature
+}
