@@ -140,6 +140,13 @@ func (t *nativeTransport) Quiesce(on bool) {
 	}
 }
 
+// Dismiss implements clients.NativeTransport.
+func (t *nativeTransport) Dismiss(force bool) {
+	if s := t.server.Load(); s != nil {
+		s.Dismiss(force)
+	}
+}
+
 // This method is called when the disk stalls. It lets other requests proceed while some requests wait for the disk.
 func (t *nativeTransport) relieve() {
 	if s := t.server.Load(); s != nil {

@@ -25,6 +25,8 @@ func (f *fakeNative) Stop(context.Context) error {
 	return nil
 }
 
+func (*fakeNative) Dismiss(bool) {}
+
 func (f *fakeNative) Quiesce(on bool) { f.quiesced.Store(on) }
 
 // TestStopClients checks that nodes of the same data center hold back answers only while a node disconnects its

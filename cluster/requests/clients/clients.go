@@ -4,6 +4,7 @@ package clients
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
@@ -41,6 +42,8 @@ type NativeTransport interface {
 	Stop(ctx context.Context) error
 	// Quiesce(true) makes the server hold back its answers to clients, until Quiesce(false) is called.
 	Quiesce(on bool)
+	// Dismiss ends the connections on which no answer is owed, or all of them if "force" is true. The server keeps running.
+	Dismiss(force bool)
 }
 
 // Service turns the CQL server on and off, and sends clients the events about other nodes.
@@ -48,6 +51,8 @@ type Service struct {
 	opts     Options
 	native   atomic.Pointer[NativeTransport]
 	notifier atomic.Pointer[eventNotifier] // nil without peers
+	// refusingSince is the time since which the node refuses every request, or zero. It belongs to the caller of FollowRefusal.
+	refusingSince time.Time
 }
 
 // SetNative sets the CQL server. Call it before the node serves requests.

@@ -57,6 +57,9 @@ type Gossiper struct {
 	off atomic.Bool
 	// This mutex is held while the schema version is published, so that an older version cannot overwrite a newer one.
 	announcing longlock.Mutex
+	// readiness guards the last values of ServeClients and StepAside, and is held while their result is published.
+	readiness      longlock.Mutex
+	serving, aside bool
 	// These are the times at which TakeCassandraPages and TakeCarriedCommits last found their features on all peers. The times are counted
 	// from the node's start. 0 means that no check has succeeded yet.
 	pagesKnown, commitsKnown atomic.Int64
@@ -215,8 +218,25 @@ func (gs *Gossiper) LoadOf(x *ring.Node) int64 {
 
 // ServeClients announces through gossip whether this node serves clients. The peers then notify their own clients.
 func (gs *Gossiper) ServeClients(on bool) {
+	gs.readiness.Lock()
+	defer gs.readiness.Unlock()
+	gs.serving = on
+	gs.announceReadinessLocked()
+}
+
+// StepAside announces that this node serves no clients, whatever ServeClients has said, until StepAside(false) is called.
+func (gs *Gossiper) StepAside(aside bool) {
+	gs.readiness.Lock()
+	defer gs.readiness.Unlock()
+	if gs.aside != aside {
+		gs.aside = aside
+		gs.announceReadinessLocked()
+	}
+}
+
+func (gs *Gossiper) announceReadinessLocked() {
 	if gs.opts.Peers != nil {
-		gs.opts.Peers.Gossip.Set(gossip.RPCReady, strconv.FormatBool(on))
+		gs.opts.Peers.Gossip.Set(gossip.RPCReady, strconv.FormatBool(gs.serving && !gs.aside))
 	}
 }
 

@@ -37,6 +37,8 @@ type Options struct {
 	Stalls      *stall.Watch
 
 	Suspects *Suspects
+	// FollowRefusal is told at each tick whether the node refuses every request. It must not block.
+	FollowRefusal func(refusing bool)
 
 	// These values come from node.Options, which describes them.
 	Log     *slog.Logger
@@ -93,6 +95,7 @@ func (h *Service) Start() {
 			}
 			ticked = time.Now()
 			old, v := h.opts.Monitor.Verdict(), h.opts.Monitor.Tick(h.observe(rested))
+			h.opts.FollowRefusal(h.Refusal(false) != nil)
 			if len(v.Successors) > 0 {
 				h.opts.Meta.GiveWay(v.Successors)
 			}
