@@ -148,6 +148,13 @@ campaigns:
     seeds: 500
     tests: [cluster/node TestTombstoneModel]
 
+  - name: full-pages
+    shows: Each page but the last is full, whatever the tombstones, the row sizes and the timeouts, on one node and on three.
+    takes: 2 minutes
+    schedule: nightly
+    seeds: 100
+    tests: [internal/nodetests/pagetest TestPagesAreFull]
+
   - name: cluster-seeds
     shows: The other seeded tests of whole nodes in virtual time pass with many seeds.
     takes: an hour

@@ -125,7 +125,7 @@ func TestDeletedRangeIsSkipped(t *testing.T) {
 	})
 }
 
-// TestEachKindOfTombstoneEndsAPage checks that no kind of tombstone makes a read go on when its time is up.
+// TestEachKindOfTombstoneEndsAPage checks that no kind of tombstone makes a short page go on when its time is up.
 func TestEachKindOfTombstoneEndsAPage(t *testing.T) {
 	harness.Tier2(t)
 	for _, options := range []string{"", " AND gc_grace_seconds = 0"} {

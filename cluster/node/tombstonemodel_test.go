@@ -52,12 +52,10 @@ type graveyard struct {
 	differ, purges bool
 	writes         []graveWrite
 	missed         int
-	// Each dueEvery-th question whether a page is due gets a yes. With 0, none does.
+	// Each dueEvery-th question whether a page is due gets a yes. With 0, each does, but the client takes no short pages.
 	dueEvery int
 	asked    atomic.Int64
 	short    int
-	// needsRows stands for a driver that takes an empty page for the end.
-	needsRows bool
 }
 
 // Write implements exec.Writer. It stores the mutations directly on their replicas, except for the node g.missed.
@@ -84,10 +82,17 @@ func (g *graveyard) Split(*request.Read, cql.Consistency) *request.Split {
 	return &request.Split{Least: math.MaxUint64 / 32, Most: math.MaxUint64 / 8, End: func(*request.Tally, error) {}}
 }
 
+// TakesShortPages implements exec.Deadline.
+func (g *graveyard) TakesShortPages() bool { return g.dueEvery > 0 }
+
 // PageIsDue implements exec.Deadline.
-func (g *graveyard) PageIsDue(empty bool) bool {
-	return g.dueEvery > 0 && g.asked.Add(1)%int64(g.dueEvery) == 0 && (!empty || !g.needsRows)
-}
+func (g *graveyard) PageIsDue() bool { return g.dueEvery == 0 || g.asked.Add(1)%int64(g.dueEvery) == 0 }
+
+// PageTimeout implements exec.Deadline.
+func (*graveyard) PageTimeout() error { return nil }
+
+// PassShare implements exec.Deadline.
+func (*graveyard) PassShare() {}
 
 // Row implements exec.Sink.
 func (g *graveyard) Row(cells [][]byte) error {
@@ -322,7 +327,7 @@ func (g *graveyard) check(node int, levels ...cql.Consistency) {
 	if o.Consistency.IsSerial() && len(keys) > 1 {
 		o.Consistency = cql.Quorum
 	}
-	g.lines, g.dueEvery, g.needsRows = nil, []int{0, 1, 1, 3}[g.rand.IntN(4)], g.rand.IntN(5) == 0
+	g.lines, g.dueEvery = nil, []int{0, 0, 1, 1, 3}[g.rand.IntN(5)]
 	plan, env := g.plan(text)
 	for pages := 1; ; pages++ {
 		if g.Backend = g.nodes[g.rand.IntN(len(g.nodes))].Backend(); node < len(g.nodes) {
@@ -333,12 +338,12 @@ func (g *graveyard) check(node int, levels ...cql.Consistency) {
 		if err != nil || pages > 5000 {
 			g.t.Fatalf("%s at %v, page %d: %v", text, o.Consistency, pages, err)
 		}
-		if o.PagingState = res.PagingState; o.PagingState == nil || g.needsRows && len(g.lines) == before {
+		if o.PagingState = res.PagingState; o.PagingState == nil {
 			break
 		}
 		if len(g.lines)-before < o.PageSize {
 			if g.short++; g.dueEvery == 0 {
-				g.t.Fatalf("%s at %v: page %d is short although time is left", text, o.Consistency, pages)
+				g.t.Fatalf("%s at %v: page %d is neither full nor the last", text, o.Consistency, pages)
 			}
 		}
 	}

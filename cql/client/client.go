@@ -30,6 +30,8 @@ type Options struct {
 	CQLVersion string
 	// Driver is the name that the server lists for this client, or "".
 	Driver string
+	// ShortPages lets the server end a page before it is full (see wire.OptionShortPages).
+	ShortPages bool
 }
 
 // Conn is a connection to one node. It is not safe for concurrent use. An error from the server is a *cql.Error. After any other error the
@@ -95,6 +97,9 @@ func Start(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 	options := map[string]string{wire.OptionCQLVersion: cmp.Or(o.CQLVersion, "3.0.0")}
 	if o.Driver != "" {
 		options[wire.OptionDriverName] = o.Driver
+	}
+	if o.ShortPages {
+		options[wire.OptionShortPages] = "1"
 	}
 	res, err := c.Do(wire.OpStartup, wire.AppendStartup(nil, options))
 	if err == nil {

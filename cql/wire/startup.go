@@ -28,6 +28,9 @@ const (
 	OptionThrowOnOverload = "THROW_ON_OVERLOAD"
 	OptionDriverName      = "DRIVER_NAME"
 	OptionDriverVersion   = "DRIVER_VERSION"
+	// OptionShortPages is an option of Helenus, which other servers ignore. With the value 1, the client reads until it gets no paging
+	// state. So a page may end early, even without a row, if it has become large or its time runs out among tombstones.
+	OptionShortPages = "HELENUS_SHORT_PAGES"
 )
 
 // maxStartupOptions is the maximum number of options in a STARTUP.

@@ -209,17 +209,16 @@ func (q *queueRing) readHead(driver string, level cql.Consistency, key, times in
 		return try(exec.Command("java", append([]string{"-cp", filepath.Join(*driverJars, "*"), "bench/queue/Head.java"}, args...)...))
 	}
 	c := gocql.NewCluster(queueHost(0))
-	c.Consistency, c.Logger = gocql.Consistency(level), gocql.NewLogger(gocql.LogLevelNone)
+	c.Consistency, c.Logger, c.Timeout = gocql.Consistency(level), gocql.NewLogger(gocql.LogLevelNone), 5*time.Minute
 	s, err := c.CreateSession()
 	if err != nil {
 		return err
 	}
 	defer s.Close()
 	for range times {
-		// Query.Scan would take an empty page for the end, but an iterator follows the paging state.
-		rows, err := s.Query("SELECT c FROM q.queue WHERE k = ? LIMIT 1", key).Iter().SliceMap()
-		if err != nil || len(rows) != 1 || rows[0]["c"] != key {
-			return errors.Join(err, fmt.Errorf("the head of the queue %d is %v", key, rows))
+		var head int
+		if err := s.Query("SELECT c FROM q.queue WHERE k = ? LIMIT 1", key).Scan(&head); err != nil || head != key {
+			return errors.Join(err, fmt.Errorf("the head of the queue %d is %d", key, head))
 		}
 	}
 	return nil

@@ -3,6 +3,7 @@ package fair
 import (
 	"cmp"
 	"context"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -83,6 +84,13 @@ func (t *Task) Light() bool { return t.worked < quantum }
 func (t *Task) WaitUntil(deadline time.Time) {
 	if t != nil {
 		t.patience = time.Until(deadline)
+	}
+}
+
+// WaitLonger adds to the patience that Begin has set.
+func (t *Task) WaitLonger(more time.Duration) {
+	if t != nil {
+		t.patience = min(t.patience, math.MaxInt64-more) + more
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"sync"
 	"testing"
@@ -48,6 +49,20 @@ func TestNoTurn(t *testing.T) {
 		task := begin(t, s, someone)
 		if err := work(t.Context(), task, stint); !errors.Is(err, ErrNoTurn) || task.Step(t.Context()) == nil || s.cpu.root.waiters > 0 {
 			t.Errorf("the task ends with %v, and %d wait", err, s.cpu.root.waiters)
+		}
+	})
+}
+
+func TestWaitLonger(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		began, task := time.Now(), begin(t, jammed(), someone)
+		task.WaitLonger(time.Minute)
+		if err := work(t.Context(), task, stint); !errors.Is(err, ErrNoTurn) || time.Since(began).Round(time.Second) != time.Minute+time.Second {
+			t.Errorf("the task ends with %v after %v", err, time.Since(began))
+		}
+		task.patience = math.MaxInt64
+		if task.WaitLonger(time.Minute); task.patience != math.MaxInt64 {
+			t.Errorf("endless patience has become %v", task.patience)
 		}
 	})
 }

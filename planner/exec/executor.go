@@ -38,7 +38,7 @@ type Options struct {
 	ReadLimits *ReadLimits
 	// Task paces a SELECT beside the work of other clients. It may be nil.
 	Task *fair.Task
-	// Deadline lets a page end early among tombstones. If it is nil, each page is filled.
+	// Deadline limits the time of a page among tombstones. If it is nil, each page is filled, however long that takes.
 	Deadline Deadline
 	// Cores lets a range scan use idle processors. It is nil if the scan must stay on the calling goroutine.
 	Cores Cores
@@ -49,11 +49,16 @@ type Options struct {
 	Sampler KeySampler
 }
 
-// Deadline knows how much time a request has left. It must be safe for concurrent use.
+// Deadline knows how long a client waits for a page. Its methods must be safe for concurrent use, except for PassShare.
 type Deadline interface {
-	// PageIsDue reports whether the page must end soon, so that it reaches the client before a timeout. The parameter says that the
-	// page has no row so far.
-	PageIsDue(empty bool) bool
+	// TakesShortPages reports whether the client has allowed a page that is neither full nor the last.
+	TakesShortPages() bool
+	// PageIsDue reports whether a short page must end soon, so that it reaches the client before a timeout.
+	PageIsDue() bool
+	// PageTimeout returns the client's error if the page has taken too long to be filled.
+	PageTimeout() error
+	// PassShare notes that the read has made progress by a share of tombstones.
+	PassShare()
 }
 
 // Peers reports what the other nodes support, which may run older versions of Helenus.

@@ -143,17 +143,28 @@ func TestPagingStatesOfCassandra(t *testing.T) {
 	}
 }
 
-// TestPageBytes checks that a page ends before it becomes too large for an answer, but only if paging is enabled.
+// pageClient is a Deadline that knows only whether its client takes short pages.
+type pageClient struct {
+	Deadline
+	short bool
+}
+
+func (c pageClient) TakesShortPages() bool { return c.short }
+
+// TestPageBytes checks that large rows end a page early only for a client that uses paging and takes short pages.
 func TestPageBytes(t *testing.T) {
 	p, r, env := benchSelect(t, "SELECT a FROM t WHERE k = ?", 40)
 	for _, row := range r.rows {
 		row.Cell(p.Table.ByName["a"].ID).Value = make([]byte, 1<<20)
 	}
-	for size, want := range map[int]int{5000: 16, 3: 3, 0: 40} {
+	for _, c := range []struct {
+		size, want int
+		short      bool
+	}{{5000, 16, true}, {3, 3, true}, {0, 40, true}, {5000, 40, false}, {30, 30, false}} {
 		sink := &countSink{}
-		res, err := Select(context.Background(), r, p, env, &Options{Consistency: cql.One, PageSize: size}, sink)
-		if err != nil || sink.rows != want || (res.PagingState != nil) != (size > 0) {
-			t.Errorf("pages of %d: %d rows, state %x, %v; want %d rows", size, sink.rows, res.PagingState, err, want)
+		res, err := Select(context.Background(), r, p, env, &Options{Consistency: cql.One, PageSize: c.size, Deadline: pageClient{short: c.short}}, sink)
+		if err != nil || sink.rows != c.want || (res.PagingState != nil) != (c.want < len(r.rows)) {
+			t.Errorf("%+v: %d rows, state %x, %v", c, sink.rows, res.PagingState, err)
 		}
 	}
 }

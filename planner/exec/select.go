@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"sync"
@@ -15,10 +16,6 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
-
-// maxPageBytes limits the size of a page, because a response must fit into a frame. A page that reaches this size ends early, with fewer
-// rows than requested. The limit does not apply if the client has turned paging off.
-const maxPageBytes = 16 << 20
 
 // maxPooled is the maximum length of a buffer that is reused.
 const maxPooled = 1 << 20
@@ -58,10 +55,12 @@ type selecting struct {
 	within, bare bool
 	// onePage is true if LIMIT fits into one page.
 	onePage bool
-	// pause lets the read stop among tombstones, once the deadline says so. The deadline is nil if the page must be filled.
+	// pause lets the read stop among tombstones, once the deadline says so. The deadline is nil if the result has no pages. The error
+	// "timeout" is set if the read has stopped in order to fail.
 	pause    row.Pause
 	deadline Deadline
-	// bytes is the encoded size of the rows in this page. The page ends when this size reaches maxPageBytes.
+	timeout  error
+	// bytes is the encoded size of the rows in this page.
 	bytes int
 	// size is the total size of the values in this page. It is checked against the thresholds in ReadLimits.
 	size int64
@@ -115,7 +114,9 @@ func newSelecting(p *planner.Plan, env *planner.Env, opts *Options, sink Sink) *
 func (s *selecting) finish(res Result, err error) (Result, error) {
 	res.PagingState = sealPage(res.PagingState, s.keyMask)
 	if refusal := s.env.Memory.Account().Err(); refusal != nil {
-		err = refusal
+		err = s.withPageSize(refusal)
+	} else if s.timeout != nil {
+		res.PagingState, err = nil, s.timeout
 	}
 	// The tombstone warnings contain tokens, which a client must not see if the key is masked. Such a client gets a general warning
 	// instead.
@@ -129,6 +130,15 @@ func (s *selecting) finish(res Result, err error) (Result, error) {
 	}
 	s.release()
 	return res, err
+}
+
+// withPageSize adds the page size to the error of a page that can never fit into the node's memory.
+func (s *selecting) withPageSize(refusal error) error {
+	e, ok := errors.AsType[*cql.Error](refusal)
+	if !ok || e.Code != cql.CodeInvalid || s.opts.PageSize <= 0 || s.emitted <= 1 || s.plan.Sort != nil {
+		return refusal
+	}
+	return cql.Invalidf("%s. The page size is %d, but only %d rows fit", e.Message, s.opts.PageSize, s.emitted-1)
 }
 
 // release drops the data of an execution and keeps the buffers.

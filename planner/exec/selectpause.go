@@ -2,8 +2,16 @@ package exec
 
 import "bytes"
 
-// A read that passes many tombstones goes on until its page is full. Only when the request's time runs out does the page end early, with a
-// paging state that lies among the tombstones. The client's next request then makes progress, where a timeout would repeat forever.
+// A page is full unless it is the last, because drivers and applications take a shorter page for the end. So a read that passes many
+// tombstones goes on until its page is full, or fails. A client may ask for short pages instead. Its page ends early if it has become large, or
+// if its time runs out. The paging state then lies among the tombstones, so that the next request makes progress.
+
+// shortPageBytes is the size at which a page ends for a client that takes short pages.
+const shortPageBytes = 16 << 20
+
+func (s *selecting) takesShortPages() bool {
+	return s.opts.Deadline != nil && s.opts.Deadline.TakesShortPages()
+}
 
 // allowPause lets the read offer to stop among tombstones. A statement that cannot end its page early declines each offer, but still takes
 // turns with other clients there.
@@ -18,9 +26,27 @@ func (s *selecting) allowPause() {
 	}
 }
 
-// MayPause implements row.Pauser.
+// MayPause implements row.Pauser. It also stops a read whose page has timed out. A statement with aggregates has no such limit, because
+// the client cannot ask for less than one group.
 func (s *selecting) MayPause(key []byte, clustering [][]byte) bool {
-	if s.deadline == nil || !s.deadline.PageIsDue(s.emitted == 0 && !s.group.open) || s.group.open && s.inGroup(key, clustering) {
+	if s.opts.Deadline != nil {
+		s.opts.Deadline.PassShare()
+	}
+	if s.deadline == nil {
+		return false
+	}
+	if s.deadline.TakesShortPages() && s.deadline.PageIsDue() && s.canResume(key, clustering) {
+		return true
+	}
+	if s.plan.Group == nil {
+		s.timeout = s.deadline.PageTimeout()
+	}
+	return s.timeout != nil
+}
+
+// canResume reports whether another page could go on behind a position among tombstones.
+func (s *selecting) canResume(key []byte, clustering [][]byte) bool {
+	if s.group.open && s.inGroup(key, clustering) {
 		return false
 	}
 	bare := s.within && s.bare

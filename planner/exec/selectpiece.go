@@ -62,7 +62,7 @@ func (c *splitScan) newPiece(ctx context.Context, rd request.Read) *piece {
 	s.limit, s.pageSize, s.partitionLimit = c.limit, c.pageSize, c.partitionLimit
 	s.read = rd
 	s.read.Scratch, s.read.Tally, s.read.Memory, s.read.Task = &s.iterators, &p.tally, account, nil
-	// A piece that pauses is discarded. The statement then reads that range itself, and ends its page there.
+	// A piece that pauses is discarded. The statement then reads that range itself, and ends or fails its page there.
 	s.read.Pause, s.pause.Reader, s.deadline = &s.pause, s, c.deadline
 	p.ended, p.tally.Measured = make(chan struct{}), c.split.Measured
 	return p

@@ -123,7 +123,7 @@ func (s *selecting) fullAt(rows, bytes int) bool {
 	if s.plan.Sort != nil {
 		return false
 	}
-	return rows >= s.pageSize || rows >= s.limit || s.pageSize != noLimit && bytes >= maxPageBytes
+	return rows >= s.pageSize || rows >= s.limit || bytes >= shortPageBytes && s.pageSize != noLimit && s.takesShortPages()
 }
 
 // This method returns the paging state for the position after row r, or nil if there are no more pages. A nil r means the static row.

@@ -92,7 +92,7 @@ func (k *call) overdue() error {
 		case *planner.SchemaPlan:
 			limit = t.Misc
 		}
-		end = k.r.Arrived.Add(limit)
+		end = k.r.Arrived.Add(limit + k.out.extraTime)
 	}
 	if time.Now().Before(end) {
 		return nil

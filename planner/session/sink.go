@@ -1,6 +1,8 @@
 package session
 
 import (
+	"time"
+
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/ram"
@@ -23,6 +25,8 @@ type sink struct {
 	// small is true while the answer is expected to be small.
 	small bool
 	tab   ram.Tab
+	// extraTime is what the tombstones between the rows have added to the read's timeout (see shareTime).
+	extraTime time.Duration
 }
 
 func (s *sink) reset(k *call) {
@@ -55,7 +59,7 @@ func (s *sink) Begin(columns []planner.Spec) error {
 	return nil
 }
 
-// maxResult is the maximum size of one result in bytes. It protects the server from clients that do not use paging.
+// maxResult is the maximum size of one page, or of a result without paging, in bytes. It is the largest frame that the protocol allows.
 const maxResult = 256 << 20
 
 // This method charges the request for the memory of an answer of the given size in bytes. It adds a quarter to the size, because the
@@ -74,6 +78,14 @@ var errTooLong = cql.Serverf("the read is not small")
 // rowsPerStep is the number of rows that count as one step of a task.
 const rowsPerStep = 64
 
+// tooLarge returns the error for an answer that exceeds maxResult.
+func (s *sink) tooLarge() error {
+	if rows := s.k.opts.PageSize; rows > 0 {
+		return cql.Invalidf("The page is larger than %d bytes; the page size is %d, but only %d rows fit", maxResult, rows, s.rows.Count())
+	}
+	return cql.Invalidf("The result is larger than %d bytes; use paging", maxResult)
+}
+
 // Row implements exec.Sink.
 func (s *sink) Row(cells [][]byte) error {
 	size := int64(s.rows.Size())
@@ -87,7 +99,7 @@ func (s *sink) Row(cells [][]byte) error {
 		return err
 	}
 	if size > maxResult {
-		return cql.Invalidf("The result is larger than %d bytes; use paging", maxResult)
+		return s.tooLarge()
 	}
 	more := int(size) - s.rows.Size()
 	if cap(s.rows.Buf)-len(s.rows.Buf) < more { // the answer moves to a new buffer, and the old one becomes garbage

@@ -29,14 +29,16 @@ type Target struct {
 // Address returns host:port.
 func (t *Target) Address() string { return net.JoinHostPort(strings.Trim(t.Host, "[]"), t.Port) }
 
-// Dial opens one more connection, without a keyspace.
+// Dial opens one more connection, without a keyspace. It asks for short pages, so that neither tombstones nor large rows make a tool fail.
 func (t *Target) Dial(ctx context.Context) (c *client.Conn, err error) {
+	o := t.Client
+	o.ShortPages = true
 	if t.Connect == nil {
-		c, err = client.Dial(ctx, t.Address(), t.Client)
+		c, err = client.Dial(ctx, t.Address(), o)
 	} else if nc, failure := t.Connect(ctx); failure != nil {
 		err = failure
 	} else {
-		c, err = client.Start(ctx, nc, t.Client)
+		c, err = client.Start(ctx, nc, o)
 	}
 	if err == nil {
 		c.Timeout = t.RequestTimeout

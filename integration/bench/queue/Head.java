@@ -8,7 +8,6 @@ import java.util.List;
 /** Reads the head of a queue with the Java driver: Head HOST LEVEL KEY TIMES. The head of the queue KEY is the entry KEY. */
 public class Head {
   public static void main(String[] args) {
-    // This driver takes an empty second page for the end. So the node fills that page, however long that takes, and the driver must wait.
     SimpleStatement head = SimpleStatement.newInstance("SELECT c FROM q.queue WHERE k = " + args[2] + " LIMIT 1")
         .setConsistencyLevel(DefaultConsistencyLevel.valueOf(args[1])).setTimeout(Duration.ofMinutes(5));
     try (CqlSession session = CqlSession.builder().addContactPoint(new InetSocketAddress(args[0], 9042)).withLocalDatacenter("datacenter1").build()) {

@@ -1,4 +1,4 @@
-"""Reads the head of a queue with the Python driver's defaults: head.py HOST LEVEL KEY TIMES. The head of the queue KEY is the entry KEY."""
+"""Reads the head of a queue with the Python driver: head.py HOST LEVEL KEY TIMES. The head of the queue KEY is the entry KEY."""
 
 import sys
 
@@ -12,8 +12,8 @@ def main(host: str, level: str, key: str, times: str) -> None:
         session = cluster.connect()
         head = SimpleStatement(f"SELECT c FROM q.queue WHERE k = {key} LIMIT 1", consistency_level=getattr(ConsistencyLevel, level))
         for _ in range(int(times)):
-            found = [row.c for row in session.execute(head)]
-            if found != [int(key)]:
+            found = session.execute(head, timeout=300).one()
+            if found is None or found.c != int(key):
                 sys.exit(f"the head of the queue {key} is {found}")
 
 
