@@ -177,11 +177,13 @@ func (s *bigSum) Result() ([]byte, error) {
 	return appendInteger(s.t, lowBits(n)), nil
 }
 
-// decimalAverage computes the average of decimals as Cassandra does. It updates a running average for each value, and rounds each update
-// to the current scale (CASSANDRA-18470).
+// decimalAverage computes the average of decimals, rounded to the largest scale of the values.
+//
+// Cassandra updates a running average for each value, and rounds each update, so that its result drifts and stops moving (CASSANDRA-18470).
+// That result is used only where it is correctly rounded. It then decides between two results that are equally near.
 type decimalAverage struct {
-	average types.BigDecimal
-	count   int64
+	sum, running types.BigDecimal
+	count        int64
 }
 
 // Add updates the average unless the value is null.
@@ -190,23 +192,29 @@ func (a *decimalAverage) Add(args [][]byte) error {
 		return nil
 	}
 	x := decode(types.TDecimal, args[0]).d
-	a.count++
-	if a.average.Unscaled == nil {
-		a.average.Unscaled = new(big.Int)
+	if a.count++; a.count == 1 {
+		a.sum.Unscaled, a.running.Unscaled = new(big.Int), new(big.Int)
 	}
-	// Compute average += (x - average) / count. The quotient has the scale of the difference, and is rounded half to even.
-	diff := addDecimals(x, negated(a.average))
+	a.sum = addDecimals(a.sum, x)
+	// Compute running += (x - running) / count. The quotient has the scale of the difference, and is rounded half to even.
+	diff := addDecimals(x, negated(a.running))
 	step := types.BigDecimal{Unscaled: divideHalfEven(diff.Unscaled, big.NewInt(a.count)), Scale: diff.Scale}
-	a.average = addDecimals(a.average, step)
+	a.running = addDecimals(a.running, step)
 	return nil
 }
 
 // Result returns the average, 0 without values.
 func (a *decimalAverage) Result() ([]byte, error) {
-	if a.average.Unscaled == nil {
+	if a.count == 0 {
 		return types.AppendDecimal(nil, types.BigDecimal{Unscaled: new(big.Int)}), nil
 	}
-	return types.AppendDecimal(nil, a.average), nil
+	count := big.NewInt(a.count)
+	miss := new(big.Int).Mul(a.running.Unscaled, count)
+	miss.Sub(miss, a.sum.Unscaled)
+	if a.running.Scale == a.sum.Scale && miss.Lsh(miss, 1).CmpAbs(count) <= 0 {
+		return types.AppendDecimal(nil, a.running), nil
+	}
+	return types.AppendDecimal(nil, types.BigDecimal{Unscaled: divideHalfEven(a.sum.Unscaled, count), Scale: a.sum.Scale}), nil
 }
 
 // divideHalfEven returns a/b rounded to the nearest integer, half to even. b must be positive.
@@ -219,16 +227,19 @@ func divideHalfEven(a, b *big.Int) *big.Int {
 	return q
 }
 
-// floatSum adds floats, and compensates for rounding errors. If the sum overflows, the average is computed with decimals instead. As in
-// Cassandra, that average is rounded to the scale of the sum.
+// floatSum adds floats, and compensates for rounding errors.
 type floatSum struct {
 	t                         *types.Type
 	average                   bool
 	sum, compensation, simple float64
 	count                     int64
-	overflowed                bool
-	exact                     types.BigDecimal
+	// shrunk is true once the sum for an average has overflowed. From then on, the sums hold their values times shrinkFactor. Cassandra goes on
+	// with decimals instead, and rounds the average to as few digits as the values have.
+	shrunk bool
 }
+
+// shrinkFactor keeps the sum of any number of doubles finite. As a power of two, it changes no digits.
+const shrinkFactor = 0x1p-64
 
 // Add adds the value unless it is null.
 func (s *floatSum) Add(args [][]byte) error {
@@ -237,21 +248,18 @@ func (s *floatSum) Add(args [][]byte) error {
 	}
 	f := decode(s.t, args[0]).f
 	s.count++
-	s.simple += f
-	if s.overflowed {
-		if d, ok := (number{kind: types.Double, f: f}).decimal(); ok {
-			s.exact = addDecimals(s.exact, d)
-		}
-		return nil
+	if s.average && !s.shrunk && math.IsInf(s.sum+(f-s.compensation), 0) {
+		s.shrunk = true
+		s.sum *= shrinkFactor
+		s.compensation *= shrinkFactor
+		s.simple *= shrinkFactor
 	}
+	if s.shrunk {
+		f *= shrinkFactor
+	}
+	s.simple += f
 	y := f - s.compensation
 	t := s.sum + y
-	if s.average && math.IsInf(t, 0) && !math.IsInf(f, 0) && !math.IsInf(s.sum, 0) {
-		a, _ := number{kind: types.Double, f: s.sum}.decimal()
-		b, _ := number{kind: types.Double, f: f}.decimal()
-		s.overflowed, s.exact = true, addDecimals(a, b)
-		return nil
-	}
 	s.compensation = (t - s.sum) - y
 	s.sum = t
 	return nil
@@ -260,17 +268,14 @@ func (s *floatSum) Add(args [][]byte) error {
 // Result returns the sum or average, 0 without values.
 func (s *floatSum) Result() ([]byte, error) {
 	f := s.sum - s.compensation
-	switch {
-	case s.overflowed:
-		q := divideHalfEven(s.exact.Unscaled, big.NewInt(s.count))
-		f = parseDecimalFloat(types.BigDecimal{Unscaled: q, Scale: s.exact.Scale}, 64)
-	case f != f && math.IsInf(s.simple, 0):
+	if math.IsNaN(f) && math.IsInf(s.simple, 0) {
 		f = s.simple
-		fallthrough
-	default:
-		if s.average && s.count > 0 {
-			f /= float64(s.count)
-		}
+	}
+	if s.average && s.count > 0 {
+		f /= float64(s.count)
+	}
+	if s.shrunk {
+		f /= shrinkFactor
 	}
 	if s.t.Kind == types.Float {
 		return types.AppendFloat32(nil, float32(f)), nil

@@ -117,6 +117,14 @@ var nans = strings.NewReplacer(
 	"DoubleType xfff8000000000000", "DoubleType NaN", "DoubleType x7ff8000000000000", "DoubleType NaN",
 )
 
+// wrongAverages maps the values of which Cassandra's average is wrong to the right result.
+var wrongAverages = map[string]string{
+	"x0000000001,x0000000002,x0000000002,x0000000003":                                   "ok DecimalType x0000000002",      // 1, 2, 2 and 3 give 2, not 1
+	"x00000004000000050000000001000000050000000002000000050000000002000000050000000003": "ok DecimalType x0000000002",      // the same as a list
+	"x0000000201,x0000000001,x0000000105":                                               "ok DecimalType x0000000232",      // 0.01, 1 and 0.5 give 0.50, not 0.51
+	"x7fee42d130773b76,x7fee42d130773b76,xffee42d130773b76":                             "ok DoubleType x7fd42c8b75a4d24f", // 1.7e308 / 3 is not 6e307
+}
+
 // TestCallsGolden compares the results of functions with those of Cassandra 5.0.6. Each line has the kind, the name,
 // the class names of the arguments, the values and the result.
 func TestCallsGolden(t *testing.T) {
@@ -127,6 +135,9 @@ func TestCallsGolden(t *testing.T) {
 	for line := range strings.Lines(string(data)) {
 		field := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		field[4] = nans.Replace(field[4])
+		if right, wrong := wrongAverages[field[3]]; wrong && strings.HasSuffix(field[1], "avg") {
+			field[4] = right
+		}
 		f := exact(t, field[1], parseTypes(t, field[2]))
 		values := parseValues(t, field[3])
 		var v []byte
