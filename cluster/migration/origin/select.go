@@ -179,6 +179,8 @@ func (s *selection) takes(f request.Filter) bool {
 	switch {
 	case f.Op > request.OpTerm || f.Op == request.OpNEQ || f.Op == request.OpIN:
 		return false
+	case f.Column.Type.Kind == types.Counter: // Cassandra's replicas would test their own sums, and so miss rows
+		return false
 	case f.Column.Kind == schema.PartitionKey:
 		return s.key == nil && s.tokens.Start.Open && s.tokens.End.Open
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
@@ -95,10 +96,8 @@ func loosened(t *schema.Table, filters []request.Filter) []request.Filter {
 			continue
 		}
 		f.Either = sliceutil.Append(nil, f.Either, func(branch []request.Filter) []request.Filter { return loosened(t, branch) })
-		// One replica may have a collection's elements, and another the tombstone of the unwanted one. Neither would find the row.
-		spread := (f.Op == request.OpNotContains || f.Op == request.OpNotContainsKey) && f.Column.Type.IsMultiCell()
 		open := slices.ContainsFunc(f.Either, func(branch []request.Filter) bool { return len(branch) == 0 })
-		if !spread && !open && (one == nil || merit(t, &f) > merit(t, one)) {
+		if !needsMerge(&f) && !open && (one == nil || merit(t, &f) > merit(t, one)) {
 			one = &f
 		}
 	}
@@ -111,6 +110,18 @@ func loosened(t *schema.Table, filters []request.Filter) []request.Filter {
 	}
 	// All restrictions on the same cell can be kept, because the replica with the newest value of the cell meets them all.
 	return append(kept, sliceutil.Filter(filters, func(f request.Filter) bool { return f.Column == one.Column })...)
+}
+
+// needsMerge reports whether a filter may match the merged row although it matches no replica's version. A counter is the sum of shards, and
+// each replica may lack another one. One replica may have a collection's elements, and another the tombstone of the unwanted element.
+func needsMerge(f *request.Filter) bool {
+	switch f.Op {
+	case request.OpOr:
+		return false
+	case request.OpNotContains, request.OpNotContainsKey:
+		return f.Column.Type.IsMultiCell()
+	}
+	return f.Column.Type.Kind == types.Counter
 }
 
 // onKey returns the filters on the primary key. If the replicas search by a static column, it drops those on single rows. The replica with the
