@@ -158,7 +158,7 @@ func (q *wordQuery) learn(hits []vector.Hit, first, end uint32, open func(p *pos
 			ids = append(ids, h.At-first)
 		}
 	}
-	shortened := slices.ContainsFunc(q.read.Words().List, func(word []byte) bool { return len(word) >= maxTerm }) // its list may have other words
+	shortened := slices.ContainsFunc(q.read.Words().List, func(word []byte) bool { return len(word) >= index.MaxTerm }) // its list may have other words
 	if q.err = cmp.Or(q.err, q.paid.Take(len(ids)*(64+len(q.lists)))); q.err != nil || len(ids) == 0 || shortened {
 		return
 	}

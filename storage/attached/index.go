@@ -25,7 +25,9 @@ type Index struct {
 	signature string
 	// former is the signature under which earlier versions stored an index of words, without the counts that a ranking needs.
 	former string
-	kind   kind
+	// clusteringParts is the sum of partsOf for the table's clustering columns.
+	clusteringParts int
+	kind            kind
 }
 
 // kind is the data structure of an index: terms, words or vectors. request.Filter.IndexOf decides which operators an index serves.
@@ -62,6 +64,7 @@ func Of(t *schema.Table) (list []*Index) {
 			continue
 		}
 		x := &Index{Def: def, table: t, signature: signatureOf(def)}
+		x.clusteringParts = sliceutil.Sum(t.Clustering, func(c *schema.Column) int { return partsOf(c.Type) })
 		if x.kind = (termKind{x}); c.Type.Kind == types.Vector {
 			x.kind = vectorKind{x}
 		} else if def.Ranks() {

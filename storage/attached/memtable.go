@@ -68,8 +68,10 @@ func (m *Memtable) Define(indexes []*Index, empty bool) {
 	})
 }
 
+// isSame reports whether f can serve as the index x. Its entries are ordered by the clustering types that its table had. Those would take
+// two rows for one if they differ only in a field that was added to a user type.
 func (f *filling) isSame(x *Index) bool {
-	return f.signature == x.signature && f.Def.Column.ID == x.Def.Column.ID
+	return f.signature == x.signature && f.Def.Column.ID == x.Def.Column.ID && f.clusteringParts == x.clusteringParts
 }
 
 // This method returns the memtable's instance of the index x if that instance covers all rows, and nil otherwise.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/storage/internal/cache"
+	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -63,7 +64,7 @@ func TestGuide(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	draw := func() []byte {
 		b := binary.BigEndian.AppendUint32(nil, random.Uint32N(60_000)<<8)
-		return append(b, bytes.Repeat([]byte{b[2]}, int(b[2])%(maxTerm-3))...)[:(4+int(b[2]))%(maxTerm-3)]
+		return append(b, bytes.Repeat([]byte{b[2]}, int(b[2])%(index.MaxTerm-3))...)[:(4+int(b[2]))%(index.MaxTerm-3)]
 	}
 	var terms [][]byte
 	var p part

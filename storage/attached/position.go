@@ -26,7 +26,7 @@ type position struct {
 func printOf(t *schema.Table, key []byte, clustering [][]byte, buf *[]byte) uint32 {
 	b := append((*buf)[:0], key...)
 	for i, v := range clustering {
-		b, _ = appendTerm(b, t.Clustering[i].Type, v)
+		b, _ = index.AppendTerm(b, t.Clustering[i].Type, v)
 	}
 	*buf = b
 	return crc32.Checksum(b, castagnoli) * 0x9e3779b1 // the multiplication mixes the CRC into the high bits

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -77,7 +78,7 @@ func (k termKind) narrow(list []*probe, f *request.Filter) []*probe {
 		i, list = len(list), append(list, &probe{index: k.Index, spans: make([]span, 1), ranged: true})
 	}
 	s := &list[i].spans[0]
-	term, exact := appendTerm([]byte{}, k.valueType(), f.Value)
+	term, exact := index.AppendTerm([]byte{}, index.ValueType(k.Def), f.Value)
 	if f.Op == request.OpLE || f.Op == request.OpGT && exact || f.Op == request.OpLT && !exact {
 		term = after(term)
 	}
@@ -96,7 +97,7 @@ func (k termKind) spans(r *request.Read, f *request.Filter) [][]span {
 	values, how := [][]byte{f.Value}, request.Matcher(0)
 	switch f.Op {
 	case request.OpMapEntry:
-		return [][]span{{only(k.appendEntry(nil, f.Key, f.Value))}}
+		return [][]span{{only(index.AppendEntryTerm(nil, k.Def, f.Key, f.Value))}}
 	case request.OpIN:
 		values = f.Values
 	case request.OpLike:
@@ -128,6 +129,6 @@ func (k termKind) spansOfValue(v []byte, how request.Matcher) (list []span) {
 	case how&request.AnyAfter != 0 || grams && len(v) == 0 && how&request.AnyBefore != 0:
 		return []span{beginning(v)}
 	}
-	term, _ := appendTerm(nil, k.valueType(), v)
+	term, _ := index.AppendTerm(nil, index.ValueType(k.Def), v)
 	return []span{only(term)}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/RoaringBitmap/roaring/v2"
 
+	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -29,7 +30,7 @@ const (
 	// listedRows is the largest number of row ids that is stored as a list. More ids are stored as a bitmap.
 	listedRows = 256
 	// maxHead is an upper bound on the encoded size of a term, without the ids of its rows.
-	maxHead = maxTerm + 32
+	maxHead = index.MaxTerm + 32
 	// batchRows is the number of rows whose prints (32-bit hashes of primary keys) are fetched at once.
 	batchRows = 32
 )
@@ -147,7 +148,7 @@ type termReader struct {
 	terms, leads window
 	// The field "at" is the file offset of the next term. The field "end" is the file offset at which the part's terms end.
 	at, end int64
-	buf     [maxTerm]byte
+	buf     [index.MaxTerm]byte
 	n       int // bytes of the term
 	// The field "before" counts the index entries that precede the current term. The field "count" counts the entries of the current term
 	// itself.

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/internal/slab"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -71,10 +72,10 @@ func (k wordKind) textOf(r *row.Row) []byte {
 }
 
 func termOfWord(word string) string {
-	if len(word) < maxTerm {
+	if len(word) < index.MaxTerm {
 		return word
 	}
-	return string(shorten([]byte(word), 0))
+	return string(index.Shorten([]byte(word), 0))
 }
 
 // wordTable is an index of words in memory. Its texts have rising numbers. It only appends to its slices, so a copy of one stays valid.

@@ -100,11 +100,15 @@ func ofPartition(def *schema.Index) bool {
 }
 
 // indexID returns the id of an index's hidden table. It depends on the name, column and target of the index, so an
-// index that is recreated on something else gets another id.
+// index that is recreated on something else gets another id. It also depends on the form of the keys, so that a node builds an index anew
+// whose files have the other form.
 func indexID(t *schema.Table, def *schema.Index) schema.UUID {
 	b := append([]byte("index"), t.ID[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(def.Column.ID))
 	b = append(b, byte(def.Target), byte(def.Column.Kind))
+	if index.KeysByTerm(def) {
+		b = append(b, 0) // no name begins with this byte
+	}
 	sum := sha256.Sum256(append(b, def.Name...))
 	return schema.UUID(sum[:16])
 }

@@ -42,7 +42,7 @@ func (st *Store) BeginRebuild() {
 	st.swap(func(v *State) {
 		v.Indexes, v.Rebuilding = slices.Clone(v.Indexes), true
 		for i, x := range v.Indexes {
-			v.Indexes[i] = index.Over(st.Schema(), x.Definition, x.Entries())
+			v.Indexes[i] = index.Over(st.Schema(), x.Current(), x.Entries())
 		}
 	})
 }
@@ -57,9 +57,9 @@ func emptyIndexes(list []*index.Index, t *schema.Table) []*index.Index {
 	out := make([]*index.Index, len(list))
 	for i, x := range list {
 		if StoreOf(x) == nil {
-			out[i] = index.New(t, x.Definition)
+			out[i] = index.New(t, x.Current())
 		} else {
-			out[i] = index.Over(t, x.Definition, x.Entries())
+			out[i] = index.Over(t, x.Current(), x.Entries())
 		}
 		out[i].SetBuilt()
 	}

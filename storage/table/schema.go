@@ -1,6 +1,9 @@
 package table
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/internal/index"
@@ -14,18 +17,32 @@ func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Stor
 	ts.indexed.Store(indexedAfter(*ts.indexed.Load(), before, after, next))
 	changes := make(map[*Store]func(*State), len(changed))
 	indexes := make(map[*Store][]*index.Index, len(changed))
+	// The hidden table of an index has the clustering types of its base table, so it changes too.
+	tables := maps.Clone(changed)
 	for st, t := range changed {
 		st.publishing.Lock() // the SSTables must not change while the states are replaced
 		defer st.publishing.Unlock()
 		v := st.Current()
 		indexes[st] = v.Indexes
-		changes[st] = redefined(v, t, ts.newIndexes(t, st.Dir, v.Indexes))
+		list := ts.newIndexes(t, st.Dir, v.Indexes)
+		changes[st] = redefined(v, t, list)
+		for _, x := range list {
+			if hidden := StoreOf(x); hidden != nil && slices.Contains(v.Indexes, x) {
+				hidden.publishing.Lock()
+				defer hidden.publishing.Unlock()
+				tables[hidden] = indexTable(t, x.Definition)
+				changes[hidden] = redefined(hidden.Current(), tables[hidden], nil)
+			}
+		}
 	}
 	ts.gate.Lock()
 	defer ts.gate.Unlock()
-	for st, t := range changed {
+	for st, t := range tables {
 		st.swap(changes[st])
 		st.table.Store(t)
+		for _, x := range st.Current().Indexes {
+			x.Redefine(t)
+		}
 	}
 	ts.stores.Store(&next)
 	return indexes

@@ -1,4 +1,4 @@
-package attached
+package index
 
 import (
 	"bytes"
@@ -32,8 +32,8 @@ func TestTermsKeepOrder(t *testing.T) {
 			if random.IntN(100) == 0 {
 				a = []byte{}
 			}
-			x, exact := appendTerm(nil, typ, a)
-			y, _ := appendTerm(nil, typ, b)
+			x, exact := AppendTerm(nil, typ, a)
+			y, _ := AppendTerm(nil, typ, b)
 			if got, want := bytes.Compare(x, y), cmp.Compare(typ.Compare(a, b), 0); got != want && (got != 0 || exact) {
 				t.Fatalf("%s: %x and %x compare as %d, their terms %x and %x as %d", typ, a, b, want, x, y, got)
 			}
@@ -46,8 +46,8 @@ func TestEqualTuples(t *testing.T) {
 	typ := types.TupleOf(types.TDecimal, types.TInt)
 	a := types.AppendField(nil, []byte{0, 0, 0, 0, 1})
 	b := types.AppendField(types.AppendField(nil, []byte{0, 0, 0, 1, 10}), nil)
-	x, _ := appendTerm(nil, typ, a)
-	if y, _ := appendTerm(nil, typ, b); typ.Compare(a, b) != 0 || !bytes.Equal(x, y) || len(x) == 0 {
+	x, _ := AppendTerm(nil, typ, a)
+	if y, _ := AppendTerm(nil, typ, b); typ.Compare(a, b) != 0 || !bytes.Equal(x, y) || len(x) == 0 {
 		t.Errorf("the terms are %x and %x", x, y)
 	}
 }

@@ -28,10 +28,14 @@ const hashBits = 24
 
 // Index is one secondary index. Methods are safe for concurrent use.
 type Index struct {
+	// Definition is the index as it was created. Its types may be outdated (see Current).
 	Definition *schema.Index
+	current    atomic.Pointer[schema.Index]
 	table      *schema.Table
-	built      atomic.Bool
-	entries    Entries
+	// byTerm is the result of KeysByTerm.
+	byTerm  bool
+	built   atomic.Bool
+	entries Entries
 }
 
 // Entries stores the entries of an index. Methods are safe for concurrent use and copy their arguments.
@@ -48,7 +52,7 @@ type Entries interface {
 
 // tree implements Entries in memory.
 type tree struct {
-	table  *schema.Table
+	table  atomic.Pointer[schema.Table]
 	seed   maphash.Seed
 	shards [1 << shardBits]shard
 }
@@ -74,13 +78,29 @@ const collectMin = 1024
 
 // New returns an empty index in memory. It is not marked as built.
 func New(t *schema.Table, def *schema.Index) *Index {
-	return Over(t, def, &tree{table: t, seed: maphash.MakeSeed()})
+	entries := &tree{seed: maphash.MakeSeed()}
+	entries.table.Store(t)
+	return Over(t, def, entries)
 }
 
 // Over returns an index that keeps its entries in the given Entries. The index is not marked as built.
 func Over(t *schema.Table, def *schema.Index, entries Entries) *Index {
-	return &Index{Definition: def, table: t, entries: entries}
+	x := &Index{Definition: def, table: t, byTerm: KeysByTerm(def), entries: entries}
+	x.current.Store(def)
+	return x
 }
+
+// Redefine makes the index use the types of its altered table. With an outdated user type, values that differ only in a new field would
+// count as equal. No write may be in progress. The caller redefines entries that are not kept in memory.
+func (x *Index) Redefine(t *schema.Table) {
+	x.current.Store(t.Index(x.Definition.Name))
+	if entries, ok := x.entries.(*tree); ok {
+		entries.table.Store(t)
+	}
+}
+
+// Current returns the definition of the index with the types that its table has now.
+func (x *Index) Current() *schema.Index { return x.current.Load() }
 
 // Entries returns where the index keeps its entries.
 func (x *Index) Entries() Entries { return x.entries }
@@ -95,16 +115,16 @@ func (x *Index) SetBuilt() { x.built.Store(true) }
 func (x *Index) Bytes() int64 { return x.entries.Bytes() }
 
 // Add adds an entry unless it exists. It copies its arguments.
-func (x *Index) Add(value []byte, e Entry) { x.entries.Add(value, e) }
+func (x *Index) Add(value []byte, e Entry) { x.entries.Add(x.key(value), e) }
 
 // Remove removes an entry. The caller must ensure that the row no longer has the value, and that no write sets that value again before
 // Remove returns.
-func (x *Index) Remove(value []byte, e Entry) { x.entries.Remove(value, e) }
+func (x *Index) Remove(value []byte, e Entry) { x.entries.Remove(x.key(value), e) }
 
 // Page appends the entries for an indexed value to dst, in order, up to the given limit. It starts after the entry "from", or at that
 // entry if "inclusive" is true. If it appends fewer entries than the limit, there are no more.
 func (x *Index) Page(dst []Entry, value []byte, from Entry, inclusive bool, limit int) ([]Entry, error) {
-	return x.entries.Page(dst, value, from, inclusive, limit)
+	return x.entries.Page(dst, x.key(value), from, inclusive, limit)
 }
 
 // Bytes implements Entries.
@@ -228,7 +248,7 @@ func (x *tree) compare(s *shard, ref uint32, value []byte, e Entry) int {
 	if c := bytes.Compare(v, value); c != 0 {
 		return c
 	}
-	return Compare(x.table, f, e)
+	return Compare(x.table.Load(), f, e)
 }
 
 // Compare orders two entries by token, key and clustering. The entry for a whole partition comes before the entries for the partition's

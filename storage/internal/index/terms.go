@@ -65,8 +65,32 @@ func (x *Index) term(c *row.Cell) []byte {
 	return c.Value
 }
 
-// Holds reports whether a row has the given value in the indexed column, even if the value has expired. For a static column, r is the
-// static row. r may be nil.
+// KeysByTerm reports whether an index stores its entries under the terms of the values, because equal values may differ in their bytes.
+// The decimal 1.5 equals 1.50. A tuple or user type may omit its last fields if they are null, as all values do that are older than a field.
+func KeysByTerm(def *schema.Index) bool {
+	return hasSeveralForms(ValueType(def)) || def.Target == schema.TargetEntries && hasSeveralForms(def.Column.Type.Elems[0])
+}
+
+func hasSeveralForms(t *types.Type) bool {
+	return t.Kind == types.Decimal || t.Kind == types.Tuple || t.Kind == types.UDT || slices.ContainsFunc(t.Elems, hasSeveralForms)
+}
+
+// key returns the bytes under which the entries of an indexed value are stored.
+func (x *Index) key(value []byte) []byte {
+	if !x.byTerm {
+		return value
+	}
+	def := x.Current()
+	if def.Target == schema.TargetEntries {
+		k, v, _ := request.SplitIndexTerm(value)
+		return AppendEntryTerm(nil, def, k, v)
+	}
+	term, _ := AppendTerm(nil, ValueType(def), value)
+	return term
+}
+
+// Holds reports whether a row has the given value in the indexed column, or another value with the same key, even if the value has
+// expired. For a static column, r is the static row. r may be nil.
 func (x *Index) Holds(r *row.Row, term []byte) bool {
 	c := x.Definition.Column
 	switch {
@@ -78,9 +102,9 @@ func (x *Index) Holds(r *row.Row, term []byte) bool {
 	case c.Kind == schema.PartitionKey:
 		return true
 	}
-	cells := r.CellsOf(c.ID)
+	cells, key := r.CellsOf(c.ID), x.key(term)
 	for i := range cells {
-		if t := x.term(&cells[i]); t != nil && bytes.Equal(t, term) {
+		if t := x.term(&cells[i]); t != nil && bytes.Equal(x.key(t), key) {
 			return true
 		}
 	}
@@ -90,5 +114,5 @@ func (x *Index) Holds(r *row.Row, term []byte) bool {
 // Filter returns the condition that a row must meet to match the given indexed value. It returns false if the index cannot contain that
 // value.
 func (x *Index) Filter(term []byte) (f request.Filter, ok bool) {
-	return request.IndexFilter(x.Definition, term)
+	return request.IndexFilter(x.Current(), term)
 }
