@@ -67,6 +67,17 @@ func (m *ModificationPlan) NeedsRead() bool {
 	return slices.ContainsFunc(m.Static, needs) || slices.ContainsFunc(m.Regular, needs)
 }
 
+// AddsElements reports whether the statement may write to a list that is not frozen, whose new elements need paths.
+func (m *ModificationPlan) AddsElements() bool {
+	adds := func(o Operation) bool { return o.Column.Type.Kind == types.List && o.Column.Type.IsMultiCell() }
+	return slices.ContainsFunc(m.Static, adds) || slices.ContainsFunc(m.Regular, adds)
+}
+
+// ExtendsList reports whether the statement appends or prepends to a list of a regular column.
+func (m *ModificationPlan) ExtendsList() bool {
+	return slices.ContainsFunc(m.Regular, func(o Operation) bool { return o.Kind == OpAppend || o.Kind == OpPrepend })
+}
+
 // prepareModification plans INSERT, UPDATE, DELETE and BATCH.
 func (s *scope) prepareModification(st ast.Statement) (*Plan, error) {
 	if b, ok := st.(*ast.Batch); ok {

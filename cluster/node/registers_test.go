@@ -33,6 +33,8 @@ func newRegisterStep(t *schema.Table, s linearizable.Step) *registerStep {
 
 func (s *registerStep) Read() *request.Read { return &s.read }
 
+func (*registerStep) Ordering() request.Ordering { return request.Ordering{} }
+
 // Decide writes To if the value is From.
 func (s *registerStep) Decide(it row.Iterator, timestamp int64) ([]request.Mutation, bool, error) {
 	if s.found = registerValue(it); s.found != s.From {

@@ -159,12 +159,13 @@ var allowedImports = map[string]string{
 	"cluster/requests/clients": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/internal/loop " +
 		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/gossip " +
 		"cluster/peers/gossip/gossippart cluster/ring cql/schema",
-	"cluster/requests/coordinator": "cluster/messaging cluster/requests/paxos cluster/requests/stuck cluster/ring cql cql/schema cql/token " +
-		"internal/latency storage/answer storage/merge storage/request storage/row",
+	"cluster/requests/coordinator": "cluster/messaging cluster/requests/paxos cluster/requests/paxos/hidden cluster/requests/stuck cluster/ring " +
+		"cql cql/schema cql/token internal/latency storage/answer storage/merge storage/request storage/row",
 	"cluster/requests/paxos": "cql/schema",
 	"cluster/requests/paxos/ballots": "cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/requests/coordinator cluster/requests/replica cluster/ring " +
 		"cluster/tables/tableevents cql/schema cql/token storage",
+	"cluster/requests/paxos/hidden": "cql/schema cql/types storage/request storage/row",
 	"cluster/requests/proxy": "cluster/admin cluster/admin/metrics cluster/admin/system cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/migration/migrationbar cluster/peers/health/healthpart " +
 		"cluster/requests/coordinator cluster/requests/tracing cluster/requests/transaction cluster/ring cql cql/schema cql/token " +

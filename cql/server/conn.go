@@ -42,6 +42,9 @@ type Conn struct {
 	remote netip.AddrPort
 	ctx    context.Context
 	cancel context.CancelFunc
+	// awaited ends with ctx, and also when the client has left. The function "abandon" ends it.
+	awaited context.Context
+	abandon context.CancelFunc
 	// The field "born" is the time at which the connection was accepted, according to the coarse clock Server.now.
 	born  int64
 	group *address
@@ -86,8 +89,8 @@ type Conn struct {
 	watches watches
 	// moves numbers the requests that Request.Go has moved.
 	moves atomic.Uint32
-	// abandoned is true if a read has ended because the connection has. Replicas may still be working for it.
-	abandoned atomic.Bool
+	// cutRead is true if a read has ended because the client has left. Replicas may still be working for it.
+	cutRead atomic.Bool
 
 	// shift describes the goroutine that currently serves the connection.
 	shift atomic.Pointer[shift]
@@ -100,6 +103,8 @@ type Conn struct {
 	r, w    int // in.b[r:w] was read but not processed yet
 	// The field "arrived" is the time of the latest read from the socket.
 	arrived time.Time
+	// waitingSince is zero until the client has left. It is then the time from which the remaining input may date.
+	waitingSince time.Time
 	// servedBefore is the number of requests that were served before that read.
 	servedBefore uint64
 	// This field is the number of bytes that the previous message took up in the input buffer.
@@ -123,6 +128,8 @@ type Conn struct {
 	// This flag is true if the latest read from the socket may have brought enough requests to share them with other cores.
 	crowded bool
 	ahead   *ahead // nil unless requests are being shared
+	// timestamp is the Request.Timestamp of the message that Conn.next has returned last.
+	timestamp int64
 
 	// unadmitted is true if the connection has bypassed the limit on handshakes. It may be refused, but never served.
 	unadmitted bool
@@ -228,7 +235,7 @@ func (c *Conn) sendEvent(body []byte) {
 	}
 }
 
-// Close closes the connection at once. Running reads stop, and the answers of other requests are dropped.
+// Close closes the connection at once. Running reads stop, the answers of other requests are dropped, and so is the unread input.
 func (c *Conn) Close() {
 	c.cancel()
 	_ = c.net.Close()
@@ -259,18 +266,18 @@ func (c *Conn) work() {
 // end closes the connection when its requests are answered.
 func (c *Conn) end(linger bool) {
 	if !linger {
-		c.cancel() // nobody waits for the running requests
+		c.abandon()
 	}
 	var watching sync.WaitGroup
 	if c.atEOF && c.flying.Load() > 0 {
-		watching.Go(c.closeIfGone)
+		watching.Go(c.abandonIfGone)
 	}
 	c.async.Wait()
-	if c.abandoned.Load() {
+	if c.cutRead.Load() {
 		c.srv.scheduler.Cancel(c.meter.Party().All())
 	}
 	c.flushLast()
-	if linger && c.ctx.Err() == nil {
+	if linger && !c.isAbandoned() {
 		c.linger()
 	}
 	c.Close()

@@ -51,8 +51,8 @@ func (c *Conn) request(e *wire.Envelope) bool {
 		r = requests.Get().(*Request)
 		c.req = r
 	}
-	r.fill(c, e, c.arrived)
-	if c.srv.rate != nil && !c.pace(r) || c.full() && !c.admit(r) {
+	r.fill(c, e, c.arrived, c.timestamp)
+	if c.srv.rate != nil && !c.pace(r) || c.full() && !c.admit(r) || c.dropStale() {
 		return c.ctx.Err() == nil
 	}
 	own := c.shift.Load()
@@ -106,7 +106,7 @@ func (c *Conn) Clogged() bool { return c.queued.Load() >= int64(c.srv.limits.Max
 func (c *Conn) admit(r *Request) bool {
 	l, b := &c.srv.limits, &c.srv.budget
 	over := c.overShare()
-	if c.throw && !c.Clogged() {
+	if c.throw && !c.Clogged() && !c.isAbandoned() {
 		r.Error(c.overloadError())
 		r.out = nil
 		r.recycle()

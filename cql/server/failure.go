@@ -31,7 +31,7 @@ type FailureCounter interface {
 func (c *Conn) appendError(dst []byte, f Failure) []byte {
 	at := len(dst)
 	dst = wire.AppendError(dst, f.Version, f.Err)
-	if c.ctx.Err() != nil { // the client has gone
+	if c.isAbandoned() {
 		return dst
 	}
 	sent := cql.ErrorCode(binary.BigEndian.Uint32(dst[at:]))
@@ -58,6 +58,9 @@ func (r *Request) replyError(e *cql.Error, subject any) {
 	if r.done || r.moved && !r.watched.end.CompareAndSwap(unanswered, answered) {
 		r.done = true
 		return
+	}
+	if r.Effect.Possible() {
+		e = r.Effect.Answer(e, addrPort(r.conn.net.LocalAddr()))
 	}
 	r.Reply(wire.OpError, r.conn.appendError(r.Begin(), Failure{Version: r.Version, Opcode: r.Opcode, Body: r.Body, Err: e, Subject: subject}))
 }

@@ -7,8 +7,35 @@ import (
 	"github.com/helenusdb/helenus/internal/backoff"
 )
 
-// goneCheck is how often a connection whose client has stopped sending checks whether that client is still there.
-const goneCheck = 250 * time.Millisecond
+// A client may send writes and leave without waiting for their answers. Its departure therefore cancels only its reads. The connection goes
+// on to the end of its input, and discards the answers.
+const (
+	// goneCheck is how often a connection whose client has stopped sending checks whether that client is still there.
+	goneCheck = 250 * time.Millisecond
+	// staleInput is the age from which the input of a client that has left is dropped. The client may have sent such writes again to another
+	// node, and they could overwrite what has followed them. Source: the default of native_transport_timeout.
+	staleInput = 12 * time.Second
+)
+
+// isAbandoned reports whether nobody reads the connection's answers any more.
+func (c *Conn) isAbandoned() bool { return c.awaited.Err() != nil }
+
+// dropStale closes the connection if its client has left and its remaining input is too old. It reports whether it has. The connection's
+// goroutine calls it before each read and each request.
+func (c *Conn) dropStale() bool {
+	if !c.isAbandoned() {
+		return false
+	}
+	// The input may have waited since the last read. If the process was paused during that read, only the system knows its age.
+	if c.waitingSince.IsZero() {
+		c.waitingSince = time.Now().Add(-max(time.Since(c.arrived), silentFor(c.net)))
+	}
+	if time.Since(c.waitingSince) < staleInput {
+		return false
+	}
+	c.Close()
+	return true
+}
 
 // watchHangUp makes sure that a client's departure is noticed while the connection waits, and so does not read up to the end of its input.
 // The connection's goroutine calls it before such a wait.
@@ -18,9 +45,9 @@ func (c *Conn) watchHangUp() {
 	}
 	c.srv.running.Go(func() {
 		defer c.watchingHangUp.Store(false)
-		for backoff.Sleep(c.ctx, goneCheck) == nil && c.flying.Load() > 0 {
+		for backoff.Sleep(c.awaited, goneCheck) == nil && c.flying.Load() > 0 {
 			if hasHungUp(c.net) && c.isGone() {
-				c.Close()
+				c.abandon()
 			}
 		}
 	})
@@ -28,14 +55,14 @@ func (c *Conn) watchHangUp() {
 
 func (c *Conn) isGone() bool { return isReset(c.net) || !c.knock() }
 
-// closeIfGone ends the connection's work if nobody will read its answers. It runs until the connection ends.
+// abandonIfGone ends the connection's reads if nobody will read their answers. It runs until then, or until the connection ends.
 //
 // A client that has closed its socket looks just like one that has closed only its sending side, until it is sent something. The closed
 // socket then answers with a reset.
-func (c *Conn) closeIfGone() {
-	for backoff.Sleep(c.ctx, goneCheck) == nil {
+func (c *Conn) abandonIfGone() {
+	for backoff.Sleep(c.awaited, goneCheck) == nil {
 		if c.isGone() {
-			c.Close()
+			c.abandon()
 		}
 	}
 }

@@ -262,7 +262,7 @@ func (h *gone) NewConn(*Conn) ConnHandler { return h }
 func (h *gone) Closed()                   {}
 
 func (h *gone) Serve(r *Request) {
-	r.Go(patient, func() {
+	r.Go(Watch{Limit: time.Hour, Reads: true}, func() {
 		close(h.started)
 		<-r.Context().Done()
 		r.Error(r.Context().Err())

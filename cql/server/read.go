@@ -20,7 +20,7 @@ const mostRead = 256 << 10
 // keeps the rest.
 func (c *Conn) fill() error {
 	c.backlog = backlog{}
-	if !c.flush() {
+	if !c.flush() || c.dropStale() {
 		return errOver
 	}
 	if err := c.makeRoom(); err != nil {

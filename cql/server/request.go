@@ -27,6 +27,10 @@ type Request struct {
 	// Arrived is the time of the socket read that completed the request. Requests from the same read have the same time. If the client
 	// sent this request after it had received an answer, Arrived is not earlier than the time at which that answer was sent.
 	Arrived time.Time
+	// Timestamp is what a Stamper has returned for the request, or 0. The handler may set it.
+	Timestamp int64
+	// Effect is where the handler records that the request may have changed something. No error then tells the client to repeat it.
+	Effect cql.Effect
 	// Scratch is for the handler. It keeps its value when the Request is reused for another message, on any connection.
 	Scratch any
 
@@ -71,15 +75,18 @@ func putOutput(o *wire.Output) {
 }
 
 // This method initializes an unused Request with the message e, which arrived on the connection c.
-func (r *Request) fill(c *Conn, e *wire.Envelope, arrived time.Time) {
-	r.conn = c
+func (r *Request) fill(c *Conn, e *wire.Envelope, arrived time.Time, timestamp int64) {
+	r.conn, r.Timestamp = c, timestamp
 	r.Version, r.Opcode, r.Flags, r.Stream = e.Version, e.Opcode, e.Flags, e.Stream
 	r.Body, r.copied, r.Arrived = e.Body, e.Copied, arrived
 	r.prefix.Payload = e.Payload
 }
 
-// Context returns the request's context. The context ends when the client disconnects, when the server is closed, or when the request has
-// been answered with a timeout.
+// Abandoned returns an error if the client has left, so that nobody will read the answer.
+func (r *Request) Abandoned() error { return r.conn.awaited.Err() }
+
+// Context returns the request's context. The context ends when the server closes the connection, or when the request has been answered with a
+// timeout. If Go has moved the request as one that only reads, the context also ends when the client leaves.
 func (r *Request) Context() context.Context {
 	if r.watched != nil {
 		return r.watched
@@ -208,16 +215,20 @@ func (r *Request) Error(err error) { r.ErrorOf(nil, err) }
 // ErrorOf is like Error, and tells the connection's FailureCounter what has failed.
 func (r *Request) ErrorOf(subject any, err error) {
 	e, ok := wire.AsError(err)
-	gone := r.conn.ctx.Err()
+	gone := r.Abandoned()
 	if gone != nil && r.watched != nil && r.watched.watch.Reads {
-		r.conn.abandoned.Store(true)
+		r.conn.cutRead.Store(true)
 	}
 	// An error is not logged if the client's disconnection or an earlier answer has caused it.
 	if !ok && (gone == nil || !errors.Is(err, gone)) && !errors.Is(err, errLate) {
 		r.conn.srv.log.Error("request failed", slog.String("client", r.conn.remote.String()), slog.String("opcode", r.Opcode.String()),
 			slog.String("error", err.Error()))
 	}
-	r.replyError(r.conn.srv.noteFailure(e), subject)
+	// The node may replace the error with one that sends the client to another node, but only if nothing was applied.
+	if other := r.conn.srv.noteFailure(e); !r.Effect.Possible() {
+		e = other
+	}
+	r.replyError(e, subject)
 }
 
 // Detach allows Serve to return before r is answered. Any goroutine can then answer r. Data decoded from Body stays valid. Serve must call
@@ -268,6 +279,9 @@ func (r *Request) Go(w Watch, f func()) {
 	r.Detach()
 	r.moved = true
 	r.watched = &watched{Context: r.conn.ctx, srv: r.conn.srv, request: r, watch: w}
+	if w.Reads {
+		r.watched.Context = r.conn.awaited
+	}
 	m := &r.conn.meter
 	r.watched.task.Open(r.conn.srv.scheduler, fair.Tag{Party: m.Party(), Request: max(r.conn.moves.Add(1), 1)})
 	m.Charge(movedWork + byteWork*time.Duration(len(r.Body)))

@@ -9,7 +9,7 @@ import (
 )
 
 // Most drivers open one connection to each node. So that such a client can use more than one core, a connection that receives many
-// prepared statements at once shares them with idle cores. They may then run in any order, as they do in Cassandra.
+// prepared statements at once shares them with idle cores. They may then run in any order, so a Stamper gives them their timestamps first.
 const (
 	// These two limit the number and the total bytes of the requests that are decoded before the first of them runs.
 	mostAhead, mostBytesAhead = 1024, largeMemory
@@ -17,9 +17,22 @@ const (
 	mostShared = 4 << 10
 )
 
+// Stamper is a ConnHandler whose requests need timestamps in the order of their arrival.
+type Stamper interface {
+	// Stamps returns a function that yields the Request.Timestamp of an EXECUTE. The connection's goroutine calls that function for each of a
+	// series of requests that have arrived at the given time, before other goroutines may serve them. All other requests are served in order.
+	Stamps(arrived time.Time) func(*wire.Envelope) int64
+}
+
+// shared is a request that any goroutine may serve.
+type shared struct {
+	wire.Envelope
+	timestamp int64
+}
+
 // This type holds the messages that a connection has decoded but not handled yet.
 type ahead struct {
-	*workers.Backlog[wire.Envelope]
+	*workers.Backlog[shared]
 	// The field "last" is the message that follows the shared requests. If no such message could be decoded, err is the decoder's error.
 	last wire.Envelope
 	err  error
@@ -38,7 +51,7 @@ func (c *Conn) mayShare(n int) bool {
 
 // next returns the next message for the connection's own goroutine, or an error of the decoder.
 func (c *Conn) next() (wire.Envelope, error) {
-	if c.ahead == nil {
+	if c.timestamp = 0; c.ahead == nil {
 		e, err := c.decode()
 		if !c.crowded || err != nil || !isShareable(&e) {
 			return e, err
@@ -47,7 +60,8 @@ func (c *Conn) next() (wire.Envelope, error) {
 	}
 	a := c.ahead
 	if e := a.Take(); e != nil {
-		return *e, nil
+		c.timestamp = e.timestamp
+		return e.Envelope, nil
 	}
 	c.ahead = nil
 	return a.last, a.err
@@ -73,12 +87,18 @@ func isShareable(e *wire.Envelope) bool {
 // decodeAhead decodes the requests that follow e and can be shared, and offers them to other cores together with e.
 func (c *Conn) decodeAhead(e wire.Envelope) *ahead {
 	a := &ahead{last: e}
-	list := make([]wire.Envelope, 0, workers.WorthSharing/2)
+	list := make([]shared, 0, workers.WorthSharing/2)
 	for size := 0; a.err == nil && isShareable(&a.last) && len(list) < mostAhead && size < mostBytesAhead; a.last, a.err = c.decode() {
 		if a.last.Copied { // the decoder reuses the memory of such a body for the next message
 			a.last.Body, a.last.Copied = bytes.Clone(a.last.Body), false
 		}
-		list, size = append(list, a.last), size+len(a.last.Body)
+		list, size = append(list, shared{Envelope: a.last}), size+len(a.last.Body)
+	}
+	if s, ok := c.handler.(Stamper); ok && len(list) >= workers.WorthSharing {
+		stamp := s.Stamps(c.arrived)
+		for i := range list {
+			list[i].timestamp = stamp(&list[i].Envelope)
+		}
 	}
 	h := &helpers{conn: c, in: c.in, arrived: c.arrived}
 	a.Backlog = workers.Share(list, h.start, h.serve)
@@ -109,7 +129,7 @@ func (h *helpers) start(f func()) {
 
 // serve handles requests until none is left. If the connection reaches one of its limits, serve leaves the rest to the connection's own
 // goroutine, which knows whether to wait or to refuse.
-func (h *helpers) serve(b *workers.Backlog[wire.Envelope]) {
+func (h *helpers) serve(b *workers.Backlog[shared]) {
 	c := h.conn
 	// A helper's request is in the same state as a request whose connection was handed to a new goroutine.
 	own := &shift{relieved: true}
@@ -120,7 +140,7 @@ func (h *helpers) serve(b *workers.Backlog[wire.Envelope]) {
 			return
 		}
 		r := requests.Get().(*Request)
-		r.fill(c, e, h.arrived)
+		r.fill(c, &e.Envelope, h.arrived, e.timestamp)
 		r.detached, r.relieved, own.passedOn = true, own, false
 		c.served.Add(1)
 		c.countRunning(r, h.in)

@@ -234,7 +234,8 @@ func (c *Conn) flushLast() {
 	c.flushers.Wait()
 }
 
-// write writes the buffers in one call and returns them to the pool. The caller holds wmu.
+// write writes the buffers in one call, unless the client has left, and returns them to the pool. It reports whether the connection is still
+// open. The caller holds wmu.
 func (c *Conn) write(queue []*wire.Output, last *wire.Output) bool {
 	if last != nil {
 		queue = append(queue, last)
@@ -242,14 +243,12 @@ func (c *Conn) write(queue []*wire.Output, last *wire.Output) bool {
 		c.memory.Add(unread(last))
 		c.writing += unread(last)
 	}
-	ok := c.ctx.Err() == nil && c.srv.flushLog() == nil
-	if ok {
-		if c.socket.Lock(); len(queue) == 1 {
-			ok = c.writeBytes(c.unsent(queue[0].Bytes()))
-		} else {
-			ok = c.writeAll(queue)
-		}
-		c.socket.Unlock()
+	switch {
+	case c.isAbandoned():
+	case c.srv.flushLog() != nil:
+		c.Close()
+	case !c.writeQueue(queue):
+		c.abandon()
 	}
 	for i, out := range queue {
 		putOutput(out)
@@ -259,10 +258,18 @@ func (c *Conn) write(queue []*wire.Output, last *wire.Output) bool {
 	if c.writingBudget > 0 {
 		c.srv.budget.give(c.writingBudget)
 	}
-	if c.writing, c.writingBudget = 0, 0; !ok {
-		c.Close()
+	c.writing, c.writingBudget = 0, 0
+	return c.ctx.Err() == nil
+}
+
+// writeQueue writes the buffers, and reports whether the socket has taken them.
+func (c *Conn) writeQueue(queue []*wire.Output) bool {
+	c.socket.Lock()
+	defer c.socket.Unlock()
+	if len(queue) == 1 {
+		return c.writeBytes(c.unsent(queue[0].Bytes()))
 	}
-	return ok
+	return c.writeAll(queue)
 }
 
 // writeAll writes several buffers with as few system calls as possible.

@@ -47,7 +47,7 @@ var bugs = []bug{
 		"&& w.c.hints.Keep(n, w.body, w.made)", "&& w.c.hints.Keep(w.c.self, w.body, w.made)", replica, "TestHints"},
 	{"an acceptor breaks its promise", "cluster/requests/paxos/paxos.go",
 		"return b == promised || b.Time > promised.Time", "return true || b == promised", replica, "TestConditionalWrites"},
-	{"a ballot is used again", coordinator + "round.go", "Time: max(r.c.time.Timestamp(), r.seen.Load()+1), Node: r.c.author()", "Time: now.UnixMicro() / 50000 * 50000", replica, "TestConditionalWrites"},
+	{"a ballot is used again", coordinator + "round.go", "Time: max(r.c.ballotTime(r.rd.Keys[0], r.wanted), r.seen.Load()+1), Node: r.c.author()", "Time: now.UnixMicro() / 50000 * 50000", replica, "TestConditionalWrites"},
 	{"a vote is answered before it is synced", "cluster/requests/replica/paxos.go", "!a.r.opts.SyncConditionalWrites ||", "a != nil ||", replica, "TestSyncedVotes"},
 	{"bound: a restart forgets it", replicaFolder + "bound.go", "b.events.ForgottenBallots()", "int64(0)", replica, "TestTickets"},
 	{"bound: a proposal carries no commit", coordinator + "votes.go", "|| !q.Carries ||", "|| q != nil ||", replica, "TestTickets"},

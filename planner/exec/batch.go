@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/internal/latency"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // BatchItem is a statement of a BATCH message, with its bound values. In the item's Env, the caller sets only the literals and the values.
@@ -73,7 +74,7 @@ func (m *Modifier) batch(
 	if err := env.Guard.Levels(guardrail.WriteLevels, o.Consistency, o.Serial); err != nil {
 		return Result{}, err
 	}
-	ts, err := timestampOf(timestamp, env, m.timestamp(o))
+	ts, err := timestampOf(timestamp, env, row.NoTimestamp)
 	if err != nil {
 		return Result{}, err
 	}
@@ -85,17 +86,19 @@ func (m *Modifier) batch(
 	}
 	st := m.states.Get().(*writeState)
 	defer m.release(st)
-	st.begin(ctx, env, o.Consistency, ts)
-	st.mirrorTo(o.Mirror)
-	forget := false
+	if st.beginPlain(ctx, env, o); ts != row.NoTimestamp {
+		st.timestamp = ts
+	}
+	forget, given := false, o.HasTimestamp || ts != row.NoTimestamp
 	for _, s := range list {
 		if s.plan.Forgets {
 			forget = true
 			continue
 		}
-		if err := st.batched(s, ts); err != nil {
+		if err := st.batched(s, given); err != nil {
 			return Result{}, err
 		}
+		given = given && s.plan.Timestamp != nil // the guardrails see the default timestamp once
 	}
 	m.sizes[kind].Add(int64(len(st.parts)))
 	res := Result{Warnings: append(st.warnings, graceWarning(kind, list)...), Forget: forget}
@@ -139,16 +142,18 @@ func checkBatch(kind cql.BatchKind, list []batchStatement, timestamp bool) error
 	return nil
 }
 
-// This method adds the changes of one statement of a batch to st. The changes get the timestamp ts, unless the statement has a USING
-// TIMESTAMP clause.
-func (st *writeState) batched(s batchStatement, ts int64) (err error) {
+// batched adds the changes of one statement of a batch to st. The parameter "given" is passed to guardTimestamp.
+func (st *writeState) batched(s batchStatement, given bool) (err error) {
 	st.env = s.env
+	if err := st.guardTimestamp(s.plan, given); err != nil {
+		return err
+	}
 	if s.plan.JSON != nil {
 		if st.env, err = s.plan.JSON.Bind(s.env); err != nil {
 			return err
 		}
 	}
-	return st.statement(s.plan, ts)
+	return st.statement(s.plan)
 }
 
 // conditionalBatch executes a batch with conditions, which must all be in one partition.

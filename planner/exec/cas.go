@@ -44,11 +44,16 @@ func (m *Modifier) runCAS(ctx context.Context, c *casRequest, o *Options, sink S
 	defer m.release(st)
 	st.begin(ctx, c.env, o.Consistency, 0)
 	c.st, c.warned = st, c.env.Guard.Mark()
+	if o.HasTimestamp {
+		c.sent = o.Timestamp
+	}
 	if st.mirrorTo(o.Mirror); st.mirrored {
 		err := m.mirroredCAS(ctx, c, o, sink)
 		return Result{Warnings: st.warnings}, err
 	}
+	o.Effect.Begin(cql.WriteCAS, o.Consistency)
 	applied, err := m.w.CAS(ctx, c, o.Serial, o.Consistency)
+	o.Effect.End(err)
 	res := Result{Warnings: st.warnings}
 	if err != nil {
 		return res, err
@@ -118,6 +123,8 @@ type casRequest struct {
 	// This field is the number of guardrail warnings that existed before the first call of Decide. Each call drops any warnings beyond
 	// that number, so that a repeated Paxos round does not produce duplicates.
 	warned int
+	// sent is the timestamp that the client has sent with the request, or 0.
+	sent int64
 }
 
 func newCAS(m *Modifier, env *planner.Env) *casRequest { return &casRequest{m: m, env: env} }
@@ -272,6 +279,20 @@ func (c *casRequest) Read() *request.Read {
 	clusterings = slices.CompactFunc(clusterings, func(a, b [][]byte) bool { return compare(a, b) == 0 })
 	rd.Slices = rowSlices(c.table, clusterings)
 	return rd
+}
+
+// Ordering implements CAS.
+func (c *casRequest) Ordering() request.Ordering {
+	testsRow := func(x planner.Condition) bool { return x.Column.Kind != schema.Static }
+	appendsUnread := func(s casStatement) bool {
+		p := s.plan
+		read := len(c.table.Clustering) == 0 || p.NeedsRead() || p.If.Exists || p.If.NotExists || slices.ContainsFunc(p.If.Columns, testsRow)
+		return !read && p.ExtendsList()
+	}
+	return request.Ordering{
+		Sent: c.sent, AppendsUnread: slices.ContainsFunc(c.statements, appendsUnread), Tested: c.shown,
+		Warn: func(text string) { c.st.warnings = append(c.st.warnings, text) },
+	}
 }
 
 // Decide tests the conditions on the current rows and, if they are met, computes the mutations. It is called once for each Paxos round,

@@ -29,6 +29,10 @@ type Options struct {
 	// Timestamp is the default timestamp of writes in microseconds, if HasTimestamp is set.
 	Timestamp    int64
 	HasTimestamp bool
+	// NodeTimestamp is the result of Writer.Timestamp that the request has got on its arrival. If it is 0, a write takes one when it needs it.
+	NodeTimestamp int64
+	// Effect, unless nil, learns when a write may have changed something.
+	Effect *cql.Effect
 	// Now is the time when the request arrived, in Unix microseconds.
 	Now int64
 	// FixedNow is true if the client has supplied the current time for this request. That time is in Env.Now, and determines which cells

@@ -10,13 +10,14 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// guardTimestamp checks the value of USING TIMESTAMP against the guardrails for timestamps. The parameter "standard" is the request's
-// default timestamp.
-func guardTimestamp(p *planner.ModificationPlan, env *planner.Env, standard int64) error {
-	if env.Guard == nil || p.Timestamp == nil {
+// guardTimestamp checks a statement's timestamp against the guardrails, unless the node has chosen it. The parameter "given" says that the
+// request's default timestamp comes from the client.
+func (st *writeState) guardTimestamp(p *planner.ModificationPlan, given bool) error {
+	env := st.env
+	if env.Guard == nil || p.Timestamp == nil && !given {
 		return nil
 	}
-	ts, err := timestampOf(p.Timestamp, env, standard)
+	ts, err := timestampOf(p.Timestamp, env, st.timestamp)
 	if err != nil {
 		return err
 	}

@@ -232,16 +232,20 @@ func (st *writeState) mirrorTo(m Mirror) {
 }
 
 // write applies the mutations ms. During a live migration it also sends the statements that st has recorded to the origin.
-func (m *Modifier) write(ctx context.Context, st *writeState, ms []request.Mutation, kind cql.WriteType, o *Options) error {
+func (m *Modifier) write(ctx context.Context, st *writeState, ms []request.Mutation, kind cql.WriteType, o *Options) (err error) {
 	if o.Sampler != nil && len(ms) == 1 {
 		o.Sampler.SampleKey(ms[0].Key)
 	}
 	level := o.Consistency
+	o.Effect.Begin(kind, level)
 	if o.Mirror == nil {
-		return m.w.Write(ctx, ms, kind, level)
+		err = m.w.Write(ctx, ms, kind, level)
+	} else {
+		w := &Mirrored{Statements: st.statements, Kind: kind, Level: level, Now: st.env.Now}
+		err = o.Mirror.Write(ctx, w, func() error { return m.w.Write(ctx, ms, kind, w.Level) })
 	}
-	w := &Mirrored{Statements: st.statements, Kind: kind, Level: level, Now: st.env.Now}
-	return o.Mirror.Write(ctx, w, func() error { return m.w.Write(ctx, ms, kind, w.Level) })
+	o.Effect.End(err)
+	return err
 }
 
 // recordedCAS wraps a conditional change, and saves in w the statements that each Paxos round proposes.
@@ -264,16 +268,17 @@ func (c recordedCAS) Decide(current row.Iterator, ballot int64) ([]request.Mutat
 func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, sink Sink) error {
 	w := &Mirrored{Kind: cql.WriteCAS, Level: o.Consistency, Serial: o.Serial, Now: c.env.Now, Table: c.table, Key: c.key, Batch: c.batch}
 	if c.st.blind {
-		return c.atOrigin(ctx, o.Mirror, w, sink)
+		return c.atOrigin(ctx, o, w, sink)
 	}
 	var applied bool
+	o.Effect.Begin(w.Kind, w.Level)
 	err := o.Mirror.Write(ctx, w, func() (err error) {
 		if applied, err = m.w.CAS(ctx, recordedCAS{c, w}, w.Serial, w.Level); !applied {
 			w.Earlier, w.Statements = slices.Concat(w.Earlier, w.Statements), nil
 		}
 		return err
 	})
-	if err != nil {
+	if o.Effect.End(err); err != nil {
 		return err
 	}
 	return c.answer(applied, sink)
@@ -284,8 +289,8 @@ func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, s
 //
 // It also applies the write in this cluster, with a timestamp just before the origin's timestamp. The migration later compares both
 // clusters, but that comparison could miss the write. It reads through CQL, which shows neither deletions nor row markers.
-func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink Sink) error {
-	ballot := to.EarliestBallot(ctx)
+func (c *casRequest) atOrigin(ctx context.Context, o *Options, w *Mirrored, sink Sink) error {
+	ballot := o.Mirror.EarliestBallot(ctx)
 	c.st.again(c.env, ballot)
 	for _, s := range c.statements {
 		c.st.env = s.env
@@ -298,8 +303,9 @@ func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink 
 	if ballot != 0 {
 		here = func() error { return c.m.w.Write(ctx, c.st.mutations(), cql.WriteSimple, w.Level) }
 	}
-	names, rows, err := to.Decide(ctx, w, here)
-	if err != nil {
+	o.Effect.Begin(w.Kind, w.Level)
+	names, rows, err := o.Mirror.Decide(ctx, w, here)
+	if o.Effect.End(err); err != nil {
 		return err
 	}
 	if len(rows) == 0 || len(names) == 0 || len(rows[0][0]) != 1 {

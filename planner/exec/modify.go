@@ -25,7 +25,8 @@ type Modifier struct {
 // NewModifier returns a Modifier that writes to w.
 func NewModifier(w Writer, limits BatchLimits, overflow OverflowPolicy) *Modifier {
 	m := &Modifier{w: w, limits: limits}
-	m.states.New = func() any { return &writeState{w: w, overflow: overflow} }
+	author := sync.OnceValue(func() uint32 { return authorOf(w) })
+	m.states.New = func() any { return &writeState{w: w, overflow: overflow, author: author} }
 	return m
 }
 
@@ -62,12 +63,11 @@ func (m *Modifier) Modify(
 	}
 	st := m.states.Get().(*writeState)
 	defer m.release(st)
-	st.begin(ctx, env, o.Consistency, m.timestamp(o))
-	st.mirrorTo(o.Mirror)
-	if err := guardTimestamp(p, env, st.timestamp); err != nil {
+	st.beginPlain(ctx, env, o)
+	if err := st.guardTimestamp(p, o.HasTimestamp); err != nil {
 		return Result{}, err
 	}
-	if err := st.statement(p, st.timestamp); err != nil {
+	if err := st.statement(p); err != nil {
 		return Result{}, err
 	}
 	ms := st.mutations()
@@ -77,12 +77,21 @@ func (m *Modifier) Modify(
 	return Result{Warnings: st.warnings}, m.write(ctx, st, ms, writeType(p.Table, len(ms)), o)
 }
 
-// timestamp returns the default timestamp of a request's writes. It is the timestamp that the client has sent, or else the current time.
-func (m *Modifier) timestamp(o *Options) int64 {
-	if o.HasTimestamp {
-		return o.Timestamp
+// beginPlain begins a write without conditions. Its default timestamp is the one that the client has sent, or else the node's.
+func (st *writeState) beginPlain(ctx context.Context, env *planner.Env, o *Options) {
+	st.begin(ctx, env, o.Consistency, o.Timestamp)
+	st.mirrorTo(o.Mirror)
+	if st.arrived, st.stamp = o.Now, o.NodeTimestamp; !o.HasTimestamp {
+		st.timestamp = st.nodeTimestamp()
 	}
-	return m.w.Timestamp(o.Now)
+}
+
+// nodeTimestamp returns the node's timestamp for a plain write.
+func (st *writeState) nodeTimestamp() int64 {
+	if st.stamp == 0 {
+		st.stamp = st.w.Timestamp(st.arrived)
+	}
+	return st.stamp
 }
 
 func (m *Modifier) release(st *writeState) {
@@ -120,6 +129,8 @@ func checkWriteLevel(t *schema.Table, cl cql.Consistency) error {
 type writeState struct {
 	w        Writer
 	overflow OverflowPolicy
+	// author returns the number that marks the list elements of this node.
+	author func() uint32
 	// warnings go to the client. The caller keeps the slice, so it is not reused.
 	warnings []string
 	ctx      context.Context
@@ -127,10 +138,12 @@ type writeState struct {
 	level    cql.Consistency
 	// timestamp is the default timestamp of the request in microseconds.
 	timestamp int64
+	// arrived and stamp are Options.Now and Options.NodeTimestamp of a plain write.
+	arrived, stamp int64
 	// conditional is true if the request's default timestamp comes from a Paxos ballot or from a transaction.
 	conditional bool
-	// This field counts the list elements that a conditional write has added. listPath uses the count to keep the elements in order.
-	elements uint64
+	// This field counts the list elements that the write has added. listPath uses the count to keep the elements in order.
+	elements uint32
 	// transaction says that the writes belong to a BEGIN TRANSACTION statement, or are conditional writes on a transactional table.
 	transaction bool
 	params      writeParams
@@ -273,8 +286,8 @@ func (st *writeState) newPartition(t *schema.Table, key []byte) *partition {
 	return p
 }
 
-// statement adds the changes of a statement to st. The changes get the given timestamp, unless the statement has a USING TIMESTAMP clause.
-func (st *writeState) statement(p *planner.ModificationPlan, timestamp int64) error {
+// statement adds the changes of a statement to st. The changes get the default timestamp, unless the statement has a USING TIMESTAMP clause.
+func (st *writeState) statement(p *planner.ModificationPlan) error {
 	keys, err := st.partitionKeys(p)
 	if err != nil {
 		return err
@@ -289,7 +302,7 @@ func (st *writeState) statement(p *planner.ModificationPlan, timestamp int64) er
 			return err
 		}
 	}
-	if err := st.params.times(p, st.env, timestamp); err != nil {
+	if err := st.params.times(p, st.env, st.timestamp); err != nil {
 		return err
 	}
 	for _, key := range keys {

@@ -21,6 +21,8 @@ type transaction struct {
 	m   *Modifier
 	st  *writeState
 	env *planner.Env
+	// effect is Options.Effect.
+	effect *cql.Effect
 	// kept[i] holds a copy of the rows that Reads[i] has returned in the current attempt. Reads may be longer than this slice. The rows of
 	// those further reads are not copied.
 	kept   []keptRead
@@ -48,7 +50,7 @@ const readBytes = 512
 
 // newTransaction begins a transaction. The caller must release its writeState.
 func (m *Modifier) newTransaction(ctx context.Context, env *planner.Env, o *Options) *transaction {
-	t := &transaction{m: m, st: m.states.Get().(*writeState), env: env}
+	t := &transaction{m: m, st: m.states.Get().(*writeState), env: env, effect: o.Effect}
 	t.Now, t.FixedNow = env.Now, o.FixedNow
 	t.st.begin(ctx, env, o.Consistency, 0)
 	return t
@@ -143,7 +145,7 @@ func (m *Modifier) conditionalTransaction(ctx context.Context, c *casRequest, o 
 		ms, applied, err = c.Decide(rows[0], timestamp)
 		return ms, err
 	}
-	if err = m.w.Transact(ctx, &t.Transaction, o.Consistency); err == nil {
+	if err = t.submit(ctx, o.Consistency); err == nil {
 		err = c.answer(applied, sink)
 	}
 	return Result{Warnings: t.st.warnings}, err
@@ -263,9 +265,19 @@ func (t *transaction) run(ctx context.Context, cl cql.Consistency, decide func(o
 	if len(t.Reads)+len(t.Writes) == 0 {
 		_, err = t.Decide(nil, 0)
 	} else {
-		err = t.m.w.Transact(ctx, &t.Transaction, cl)
+		err = t.submit(ctx, cl)
 	}
 	return Result{Warnings: t.st.warnings}, err
+}
+
+// submit hands the transaction to the cluster, and waits for its result.
+func (t *transaction) submit(ctx context.Context, cl cql.Consistency) error {
+	if len(t.Writes) > 0 {
+		t.effect.Begin(cql.WriteCAS, cl)
+	}
+	err := t.m.w.Transact(ctx, &t.Transaction, cl)
+	t.effect.End(err)
+	return err
 }
 
 // change adds the changes of all the transaction's write statements to t.st.

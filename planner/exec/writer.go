@@ -9,7 +9,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Writer is the interface to the cluster for statements that modify something.
+// Writer is the interface to the cluster for statements that modify something. Write, CAS and Transact may return an error for which
+// cql.Unapplied is true only if they have had no effect, and will have none.
 type Writer interface {
 	Reader
 	// Write applies the mutations as one change, and returns when consistency level cl is reached. The parameter "kind" is the write type
@@ -56,6 +57,8 @@ type ClusterInfo struct {
 type CAS interface {
 	// Read returns a read of a single partition.
 	Read() *request.Read
+	// Ordering returns what the Writer needs to choose the timestamp.
+	Ordering() request.Ordering
 	// Decide tests the conditions on the rows that were read, and returns the mutations to write. The result "applied" is false if the
 	// conditions are not met. The ballot is the time of the Paxos proposal in microseconds, and becomes the timestamp of all writes.
 	Decide(current row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error)

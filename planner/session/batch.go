@@ -25,6 +25,9 @@ func (k *call) serveBatch() {
 	}
 	k.options(p)
 	k.countBatch()
+	for _, st := range k.parts {
+		k.takeTimestamp(st)
+	}
 	if k.interception != nil && k.intercepted(conditionalBatch) {
 		return
 	}

@@ -89,7 +89,7 @@ func (k *call) begin(c *conn, r *server.Request) {
 // finish sends err, if there is one, and resets k.
 func (k *call) finish(err error) {
 	if err != nil {
-		if k.retry(err) {
+		if !k.r.Effect.Possible() && k.retry(err) {
 			return
 		}
 		err = planner.GuardAdvice(k.env.Guard, err)
@@ -114,7 +114,7 @@ const maxKept = 256 << 10
 
 // drop releases everything that k holds for its request, so that an idle call does not keep a connection's memory.
 func (k *call) drop() {
-	k.c, k.r, k.trace, k.opts.Task = nil, nil, nil, nil
+	k.c, k.r, k.trace, k.opts.Task, k.opts.Effect = nil, nil, nil, nil, nil
 	k.query.Text, k.execute.ID, k.execute.ResultMetadataID = nil, nil, nil
 	for _, p := range []*wire.QueryParams{&k.query.QueryParams, &k.execute.QueryParams} {
 		clear(p.Values)
@@ -164,7 +164,10 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 			k.deadline = k.r.Arrived.Add(timeout)
 		}
 	}
+	k.takeTimestamp(st)
 	switch {
+	case k.r.Abandoned() != nil && st.onlyReads():
+		k.finish(k.r.Abandoned())
 	case k.interception != nil && k.intercepted(st):
 	case k.h.heavy(st) || st.large.has(k.c):
 		k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerLarge(st, prepared, p)) })
@@ -265,7 +268,7 @@ func (k *call) options(p *wire.QueryParams) {
 	k.opts = exec.Options{
 		Consistency: p.Consistency, Serial: p.SerialConsistency, PageSize: int(p.PageSize), PagingState: p.PagingState,
 		Timestamp: p.Timestamp, HasTimestamp: p.Has(wire.FlagTimestamp), Now: now.UnixMicro(), FixedNow: p.Has(wire.FlagNow), ReadLimits: k.h.o.ReadLimits,
-		Peers: k.h.peers, Deadline: k,
+		Peers: k.h.peers, Deadline: k, Effect: &k.r.Effect,
 	}
 }
 

@@ -17,6 +17,8 @@ import (
 // readMerged reads from several memtables or SSTables. The caller must hold a reference to the table state v.
 func (rd *Reader) readMerged(ctx context.Context, r *request.Read, st *table.Store, v *table.State) row.Iterator {
 	switch {
+	case r.Watch != nil:
+		return merge.Rows(ctx, v.Layout, r.Watch(rd.lookups(r, st, v)))
 	case r.Keys != nil:
 		return merge.RowsIn(ctx, r.Scratch, v.Layout, pausing(ctx, r, rd.lookups(r, st, v)))
 	case r.Reversed:

@@ -129,7 +129,7 @@ func (h *holding) Close() {
 // iterator is closed.
 func (rd *Reader) ReadState(ctx context.Context, r *request.Read, st *table.Store, v *table.State) row.Iterator {
 	var it row.Iterator
-	if v.OnlyMemory() {
+	if v.OnlyMemory() && r.Watch == nil {
 		if it = v.Mem.Read(ctx, r, rd.opts.Partitioner); r.Pause != nil {
 			p := row.New[pausingRows](r.Scratch)
 			p.Iterator, p.pause, p.now = it, r.Pause, r.Now

@@ -107,6 +107,9 @@ type Read struct {
 	InShares, Quiet bool
 	// Pause, unless nil, lets the read stop among tombstones. AppendRead does not encode it, and Clone does not copy it.
 	Pause *row.Pause
+	// Watch, unless nil, wraps the stored data of a read by Keys, which include the range deletions that a row.Iterator does not show.
+	// AppendRead does not encode it, and Clone does not copy it.
+	Watch func(row.Source) row.Source
 	// RefuseAbove, if positive, is the size of an answer above which a replica sends an error instead. Unlike MaxBytes, it also holds for an
 	// answer of a single row. Only change feeds set it, because a version without feeds cannot decode such a read.
 	RefuseAbove int

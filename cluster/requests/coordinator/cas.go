@@ -25,17 +25,35 @@ type Conditional struct {
 	Decide func(it row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error)
 	// Serial is the consistency level of the Paxos rounds. Commit is the consistency level at which the decided write is applied.
 	Serial, Commit cql.Consistency
+	Ordering       request.Ordering
 }
 
 // CAS runs a conditional write. The conditional writes of one partition are linearizable. A cluster of one node decides in one step,
 // without a Paxos round. Source: StorageProxy.cas.
 func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err error) {
+	x := c.newConditional(w)
+	for {
+		applied, err = c.attemptInTurn(ctx, x)
+		pause, again := x.after(applied, err)
+		if pause > 0 {
+			paused := make(chan struct{})
+			c.clock.AfterFunc(pause, func() { close(paused) })
+			<-paused
+		}
+		if !again {
+			return applied, err
+		}
+	}
+}
+
+// attemptInTurn makes one attempt at a conditional write, and waits for its result.
+func (c *Coordinator) attemptInTurn(ctx context.Context, w *conditionalWrite) (applied bool, err error) {
 	replicas := w.Placement.Replicas(c.token(w.Read.Keys[0]))
 	if err := c.canAgree(replicas, w.Serial); err != nil {
 		return false, err
 	}
 	if isAlone(w.Placement) {
-		return c.casAlone(ctx, &w, replicas)
+		return c.casAlone(ctx, w, replicas)
 	}
 	if w.Read, err = w.Read.Clone(); err != nil { // requests to replicas may outlive this call
 		return false, err
@@ -51,7 +69,7 @@ func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err
 	defer c.clock.AfterFunc(c.timeouts.Load().CAS, end)()
 	defer end()
 	err = wait(func(done func(error)) {
-		c.StartCAS(ctx, w, func(ok bool, err error) {
+		c.attempt(ctx, w, func(ok bool, err error) {
 			applied = ok
 			done(err)
 		})
@@ -78,19 +96,22 @@ func (c *Coordinator) canAgree(replicas []*ring.Node, serial cql.Consistency) er
 }
 
 // casAlone runs a conditional write in a cluster of one node. The local replica reads, decides and writes in one step.
-func (c *Coordinator) casAlone(ctx context.Context, w *Conditional, replicas []*ring.Node) (applied bool, err error) {
+func (c *Coordinator) casAlone(ctx context.Context, w *conditionalWrite, replicas []*ring.Node) (applied bool, err error) {
 	if err := w.Placement.Sufficient(ring.QuorumOf(w.Serial), c.self.DC, replicas, c.alive); err != nil {
 		return false, err // too few replicas are up to read the condition
 	}
 	var undecided error
-	err = c.local.Agree(w.Read.Table, w.Read.Keys[0], func(ballot int64) (ms []request.Mutation, err error) {
+	choose := func() int64 { return c.ballotTime(w.Read.Keys[0], w.wanted) }
+	err = c.local.Agree(w.Read.Table, w.Read.Keys[0], choose, func(ballot int64) (ms []request.Mutation, err error) {
 		defer func() { undecided = err }()
+		watch := w.watch(ballot)
+		w.Read.Watch = watch.Wrap
 		it, err := c.local.Read(ctx, w.Read)
 		if err != nil {
 			return nil, c.ReadError(err, ring.QuorumOf(w.Serial))
 		}
 		defer it.Close()
-		if ms, applied, err = w.Decide(c.LocalRows(it, w.Read, ring.QuorumOf(w.Serial)), ballot); err != nil || !applied {
+		if ms, applied, err = w.decide(c.LocalRows(it, w.Read, ring.QuorumOf(w.Serial)), watch, ballot); err != nil || !applied {
 			return nil, err
 		}
 		if short := w.Placement.Sufficient(w.Commit, c.self.DC, replicas, c.alive); short != nil {
@@ -106,15 +127,35 @@ func (c *Coordinator) casAlone(ctx context.Context, w *Conditional, replicas []*
 
 // StartCAS is the asynchronous form of CAS.
 func (c *Coordinator) StartCAS(ctx context.Context, w Conditional, done func(applied bool, err error)) {
+	c.startAttempts(ctx, c.newConditional(w), done)
+}
+
+func (c *Coordinator) startAttempts(ctx context.Context, w *conditionalWrite, done func(applied bool, err error)) {
+	c.attempt(ctx, w, func(applied bool, err error) {
+		switch pause, again := w.after(applied, err); {
+		case again:
+			c.clock.AfterFunc(pause, func() { c.startAttempts(ctx, w, done) })
+		case pause > 0:
+			c.clock.AfterFunc(pause, func() { done(applied, err) })
+		default:
+			done(applied, err)
+		}
+	})
+}
+
+// attempt makes one attempt at a conditional write.
+func (c *Coordinator) attempt(ctx context.Context, w *conditionalWrite, done func(applied bool, err error)) {
 	if isAlone(w.Placement) {
-		done(c.casAlone(ctx, &w, w.Placement.Replicas(c.token(w.Read.Keys[0]))))
+		done(c.casAlone(ctx, w, w.Placement.Replicas(c.token(w.Read.Keys[0]))))
 		return
 	}
 	r := c.newRound(ctx, w.Placement, w.Read, w.Serial)
+	r.wanted = w.wanted
 	r.decide = func(a *answer.Answer, ballot int64) ([]request.Mutation, bool, error) {
-		it := merge.Rows(ctx, row.NewLayout(w.Read.Table), a.Source())
+		watch := w.watch(ballot)
+		it := merge.Rows(ctx, c.layoutOf(w.Read.Table), watch.Wrap(a.Source()))
 		defer it.Close()
-		ms, applied, err := w.Decide(it, ballot)
+		ms, applied, err := w.decide(it, watch, ballot)
 		if err != nil || !applied {
 			return nil, false, err
 		}

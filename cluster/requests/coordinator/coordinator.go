@@ -72,6 +72,7 @@ type state struct {
 	repairs atomic.Int64
 	// This counter makes this node's Paxos ballots unique. It starts at a random number.
 	rounds atomic.Uint32
+	recent recentBallots
 
 	// configured holds the node's own timeouts. Coordinator.timeouts points to it unless the client has chosen a timeout.
 	configured atomic.Pointer[Timeouts]

@@ -32,8 +32,9 @@ type Replica interface {
 	// contexts, and returns them for the other replicas.
 	Lead(ms []request.Mutation) ([]request.Mutation, error)
 	// Agree runs a conditional write in one step, for a partition with no other replica. The write takes its place in the same order as
-	// the Paxos rounds of other nodes. The callback "decide" receives the write timestamp, and returns the mutations, if there are any.
-	Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error
+	// the Paxos rounds of other nodes. While the partition is locked, "choose" returns the lowest write timestamp, which must exceed its
+	// earlier results. The callback "decide" receives the write timestamp, and returns the mutations, if there are any.
+	Agree(t *schema.Table, key []byte, choose func() int64, decide func(ballot int64) ([]request.Mutation, error)) error
 	// Read returns the rows, deletions included. An error from the iterator counts as a failure of the replica.
 	Read(ctx context.Context, rd *request.Read) (row.Iterator, error)
 	// Answer runs a read, and appends the result to dst in the encoding of package answer.
@@ -83,6 +84,8 @@ type Time interface {
 	Count() int64
 	// Trusted returns the node's best guess of the time.
 	Trusted() time.Time
+	// Latest returns the time that the timestamps follow.
+	Latest() time.Time
 }
 
 // Cluster is what the node currently knows about the schema, the ring and its peers.

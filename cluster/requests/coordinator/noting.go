@@ -36,9 +36,9 @@ func (n *noting) ApplyDecided(kind stuck.Kind, ms []request.Mutation) error {
 }
 
 // Agree implements Replica.
-func (n *noting) Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error {
+func (n *noting) Agree(t *schema.Table, key []byte, choose func() int64, decide func(ballot int64) ([]request.Mutation, error)) error {
 	var ms []request.Mutation
-	err := n.Replica.Agree(t, key, func(ballot int64) (_ []request.Mutation, err error) {
+	err := n.Replica.Agree(t, key, choose, func(ballot int64) (_ []request.Mutation, err error) {
 		if ms, err = decide(ballot); len(ms) > 0 {
 			n.note("Appending to commitlog")
 		}

@@ -38,6 +38,7 @@ func newCoordinator(r rig) *Coordinator {
 func (r rig) Random(n int64) int64                      { return r.Draw(n) }
 func (r rig) Timestamp() int64                          { return r.Now().UnixMicro() }
 func (r rig) Count() int64                              { return r.Now().UnixMicro() }
+func (r rig) Latest() time.Time                         { return r.Now() }
 func (r rig) Trusted() time.Time                        { return r.Now() }
 func (r rig) Placement(t *schema.Table) *ring.Placement { return r.Placed(t) }
 func (rig) NewID() schema.UUID                          { return schema.UUID{} }

@@ -57,7 +57,12 @@ type round struct {
 
 	deadline time.Time
 	ballot   paxos.Ballot
-	seen     atomic.Int64 // the time of the newest ballot that replicas have reported
+	// wanted is the time that the first ballot should have. It is 0 once that ballot is made, because a ballot from the past would lose
+	// each contest.
+	wanted int64
+	// early is true if the current ballot has such a time.
+	early bool
+	seen  atomic.Int64 // the time of the newest ballot that replicas have reported
 	// contentions counts the retries that competing proposers have caused.
 	contentions int
 	// flying points to the counter of running writes that a TRUNCATE waits for (see Coordinator.Depart). The requests of the current
@@ -122,7 +127,8 @@ func (r *round) begin() {
 		r.look()
 		return
 	}
-	r.ballot = paxos.Ballot{Time: max(r.c.time.Timestamp(), r.seen.Load()+1), Node: r.c.author()}
+	r.ballot = paxos.Ballot{Time: max(r.c.ballotTime(r.rd.Keys[0], r.wanted), r.seen.Load()+1), Node: r.c.author()}
+	r.early, r.wanted = r.wanted != 0, 0
 	r.know(r.ballot.Time)
 	r.carries = r.synced && r.c.cluster.PeersSupport(feature.CarriedCommits)
 	if r.short {
@@ -193,6 +199,8 @@ func (r *round) lost(s *votes) {
 	switch {
 	case s.unserved:
 		r.voterLacksPaxosRead = true
+		r.begin()
+	case s.refused > 0 && r.early && !s.contested: // there is no rival to make way for
 		r.begin()
 	case s.refused > 0:
 		r.again()

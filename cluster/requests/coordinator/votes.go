@@ -33,6 +33,8 @@ type votes struct {
 	refused  int
 	silent   int  // voters that did not answer and may have agreed
 	unserved bool // a voter does not know the verb
+	// contested is true if a voter has rejected the step for any other reason than a round that is over.
+	contested bool
 	// held is true if the step should wait for this node's own vote, even when a majority has already agreed. This node's vote carries the
 	// rows of the read, and the other votes carry only digests.
 	held bool
@@ -161,6 +163,7 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 		s.acks.Ack(from)
 	default:
 		s.refused++
+		s.contested = s.contested || !reply.IsOver()
 		r.know(max(reply.Promised.Time, reply.Committed.Time))
 	}
 	r.judgeAndUnlock(s)

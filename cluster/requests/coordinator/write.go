@@ -131,23 +131,17 @@ func (j *joined) end(i int, err error) {
 		return
 	}
 	first := cmp.Or(j.errs...)
-	if first != nil && slices.ContainsFunc(j.errs, func(err error) bool { return !isUnapplied(err) }) {
+	if first != nil && slices.ContainsFunc(j.errs, func(err error) bool { return !cql.Unapplied(err) }) {
 		first = j.partly(first)
 	}
 	j.done(first)
-}
-
-// isUnapplied reports whether an error tells the client that nothing was applied.
-func isUnapplied(err error) bool {
-	e, ok := errors.AsType[*cql.Error](err)
-	return ok && (e.Code == cql.CodeOverloaded || e.Code == cql.CodeUnavailable)
 }
 
 // PartlyApplied returns the error that the client gets when one part of a write has failed, but another part may have been applied. It
 // turns Overloaded and Unavailable into a WriteFailure, because these two errors tell the client that nothing was applied. The client
 // would then repeat the write, even if it is a counter increment.
 func (c *Coordinator) PartlyApplied(err error, cl cql.Consistency, t cql.WriteType) error {
-	if !isUnapplied(err) {
+	if !cql.Unapplied(err) {
 		return err
 	}
 	a := Acks{Consistency: cl, Need: 1}
@@ -351,7 +345,7 @@ func (w *writing) outcome(status Status, n *ring.Node, err error) error {
 		w.c.hints.NoteLastCopy()
 		return nil
 	case status == Failed:
-		if answer := answerOf(err); answer != nil && w.c.isSelf(n) && !(w.shared && isOverloaded(err)) {
+		if answer := answerOf(err); answer != nil && w.c.isSelf(n) && !((w.shared || w.decided) && cql.Unapplied(err)) {
 			return answer // the mutation itself is invalid
 		}
 		return w.acks.WriteFailure(w.kind)

@@ -89,6 +89,11 @@ func (s *State) Commit(b Ballot, update []byte) bool {
 	return true
 }
 
+// IsOver reports whether the newest round that the acceptor knows has ended, with a commit or with an empty change.
+func (s *State) IsOver() bool {
+	return !s.Promised.IsZero() && len(s.Proposal) == 0 && s.Promised.Time <= max(s.Accepted.Time, s.Committed.Time)
+}
+
 // Void cancels all uncommitted rounds up to the given time, in microseconds. It does so by recording an empty change as accepted just
 // after that time. That empty change also supersedes any older proposal that only another acceptor remembers.
 func (s *State) Void(until int64) {

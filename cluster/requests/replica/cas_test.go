@@ -231,6 +231,11 @@ func (r *testRing) competeBy(registers [][]byte, got *tally, step func(*node, li
 
 // step carries out an operation on a register.
 func (n *node) step(in linearizable.Step, done func(linearizable.Result, error)) {
+	n.orderedStep(in, request.Ordering{}, done)
+}
+
+// orderedStep is step for a client that may send timestamps.
+func (n *node) orderedStep(in linearizable.Step, order request.Ordering, done func(linearizable.Result, error)) {
 	key := []byte(in.Key)
 	rd := &request.Read{Table: n.ring.table, Keys: [][]byte{key}, Now: n.host.Now().Unix()}
 	if in.Read {
@@ -244,7 +249,7 @@ func (n *node) step(in linearizable.Step, done func(linearizable.Result, error))
 		return
 	}
 	found := 0
-	w := coordinator.Conditional{Placement: n.placement(), Read: rd, Serial: cql.Serial, Commit: cql.Quorum}
+	w := coordinator.Conditional{Placement: n.placement(), Read: rd, Serial: cql.Serial, Commit: cql.Quorum, Ordering: order}
 	w.Decide = func(it row.Iterator, ballot int64) ([]request.Mutation, bool, error) {
 		if found = valueOf(row.LiveFilter(it, rd.Table, rd.Now)); found != in.From {
 			return nil, false, nil

@@ -222,10 +222,10 @@ func (r *Replica) leftByTransactions(t *schema.Table, key []byte, ballot int64) 
 
 // Agree runs prepare, propose and commit in one step, for a partition with no other replica. Nodes that join later
 // cannot use older ballots, so they build on this decision.
-func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error {
+func (r *Replica) Agree(t *schema.Table, key []byte, choose func() int64, decide func(ballot int64) ([]request.Mutation, error)) error {
 	a := r.acceptor
 	defer r.engine.LockPartition(a.table, key)()
-	now := r.clock.Timestamp()
+	now := choose()
 	left, err := r.leftByTransactions(t, key, now)
 	if err != nil {
 		return err
@@ -236,7 +236,7 @@ func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) (
 		a.asked.Store(true)
 	}
 	if a.asked.Load() {
-		return a.agree(t, key, left, decide)
+		return a.agree(t, key, max(left, now-1), decide)
 	}
 	ms, err := decide(now)
 	if err != nil || len(ms) == 0 {
@@ -268,7 +268,7 @@ func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(b
 			return err
 		}
 	}
-	b := paxos.Ballot{Time: max(a.r.clock.Timestamp(), s.Promised.Time+1, s.Committed.Time+1, limits.floor+1, floor+1), Node: [8]byte(a.r.self.ID[8:])}
+	b := paxos.Ballot{Time: max(s.Promised.Time+1, s.Committed.Time+1, limits.floor+1, floor+1), Node: [8]byte(a.r.self.ID[8:])}
 	ms, err := decide(b.Time)
 	if err != nil || len(ms) == 0 {
 		return err

@@ -15,11 +15,11 @@ import (
 
 // Step is one operation on the register that the field Key names. It is either a read or a compare-and-set. A compare-and-set writes the
 // value Step.To if the register holds the value Step.From. The written value must be unique. It must not be 0, which is the initial value
-// of every register.
+// of every register. A step with the flag Plain writes without a condition.
 type Step struct {
-	Key      string
-	Read     bool
-	From, To int
+	Key         string
+	Read, Plain bool
+	From, To    int
 }
 
 // Result says whether a step wrote, and which value it found.
@@ -131,6 +131,8 @@ var model = porcupine.Model{
 	Step: func(state, input, output any) (bool, any) {
 		v, in, out := state.(int), input.(Step), output.(Result)
 		switch {
+		case in.Plain:
+			return true, in.To
 		case out.unknown && !in.Read && v == in.From:
 			return true, in.To
 		case out.unknown:
