@@ -13,11 +13,13 @@ import (
 // MiB: the parser library needs 72 bytes per token, in a slice that grows. maxDepth limits recursion through brackets, nested types, type
 // hints and signs. maxChain limits the length of chains such as "a + b + c" and "a.b.c", whose trees are as deep as the chains are long.
 //
+// maxDepth leaves room for a literal of the deepest type that a schema can hold, inside a few brackets of its statement.
+//
 // Deviation: Cassandra has no such limits; deep nesting ends with a stack overflow of its thread.
 const (
 	maxStatement = 16 << 20
 	maxTokens    = 1 << 19
-	maxDepth     = 48
+	maxDepth     = 72
 	maxChain     = 1000
 )
 
@@ -231,7 +233,7 @@ func (s *scanner) nest(kind Kind, start int) {
 	case wordAnd:
 		s.angles = 0 // The open angle brackets were comparisons, as in "list < 5 AND ...".
 	}
-	if s.depth > maxDepth || s.angles > maxDepth {
+	if s.depth > maxDepth || s.angles > 2*maxDepth { // each level of a type may be wrapped in frozen<>
 		s.err = tooDeep(start)
 	}
 }

@@ -66,7 +66,7 @@ func TestLongStatements(t *testing.T) {
 		"a name of 10 MiB":  "SELECT " + strings.Repeat("a", 10<<20) + " FROM t",
 		"quoted paths":      `SELECT "../../etc", "a/b", "con", "😀" FROM t`,
 		"65,535 markers":    "SELECT a FROM t WHERE a IN (?" + strings.Repeat(",?", 65_534) + ")",
-		"48 brackets":       "SELECT a FROM t WHERE a = " + strings.Repeat("[", 48) + strings.Repeat("]", 48),
+		"72 brackets":       "SELECT a FROM t WHERE a = " + strings.Repeat("[", 72) + strings.Repeat("]", 72),
 		"NUL in a string":   "SELECT 'a\x00b' FROM t",
 		"negative limit":    "SELECT a FROM t LIMIT -1",
 		"like bomb":         "SELECT a FROM t WHERE a LIKE '%%%%%%%%%%%%%%%%%%%%%%%%%%'",

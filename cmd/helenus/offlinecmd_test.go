@@ -143,7 +143,7 @@ func TestHashPassword(t *testing.T) {
 	harness.Tier2(t)
 	t.Setenv("SECRET", "pässword")
 	hash := strings.TrimSpace(succeed(t, "hash-password", "-e", "SECRET", "-r", "5"))
-	if err := errors.Join(auth.CheckHash(hash), bcrypt.CompareHashAndPassword([]byte(hash), []byte("pässword"))); err != nil || hash[:7] != "$2a$05$" {
+	if err := errors.Join(auth.CheckHash(hash, auth.MaxCost), bcrypt.CompareHashAndPassword([]byte(hash), []byte("pässword"))); err != nil || hash[:7] != "$2a$05$" {
 		t.Error(hash, err)
 	}
 	fails(t, "not empty", "hash-password", "-e", "NOT_SET")

@@ -40,8 +40,14 @@ type Password struct {
 // limit of two keeps most processors free for requests, even if somebody changes a password again and again (CVE-2026-32588).
 var slots = make(chan struct{}, 2)
 
-// maxPasswordBytes is the number of bytes that bcrypt uses. It would silently ignore the rest of a longer password.
+// maxPasswordBytes is the number of bytes that bcrypt uses. Cassandra silently ignores the rest of a longer password. Helenus refuses to set
+// such a password, but a role that came from Cassandra may have one.
 const maxPasswordBytes = 72
+
+// compareBcrypt checks the part of a password that bcrypt uses against a hash.
+func compareBcrypt(hash, password []byte) error {
+	return bcrypt.CompareHashAndPassword(hash, password[:min(len(password), maxPasswordBytes)])
+}
 
 // NewPassword returns an authenticator that reads roles with the function "lookup". The parameter "parallel" limits how many passwords are
 // checked at once.
@@ -73,23 +79,30 @@ func Hash(password string) (string, error) {
 
 // IsHashOf reports whether a stored hash was made from a password.
 func IsHashOf(hash, password string) bool {
-	if CheckHash(hash) != nil || len(password) > maxPasswordBytes {
+	if CheckHash(hash, MaxCost) != nil {
 		return false
 	}
 	slots <- struct{}{}
 	defer func() { <-slots }()
-	return bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil
+	return compareBcrypt([]byte(hash), []byte(password)) == nil
 }
 
-// MaxCost is the highest bcrypt cost that is accepted in a password hash. With a higher cost, a login would take more than two seconds of
-// processor time.
-const MaxCost = 14
+const (
+	// MaxCost is the highest bcrypt cost of a hash that any role may set. With a higher cost, a login would take more than two seconds of
+	// processor time, so a role could hold up the logins of all others.
+	MaxCost = 14
+	// MaxCassandraCost is the highest cost that Cassandra accepts. Superusers may set it, so that they can copy any role.
+	MaxCassandraCost = 30
+)
 
-// CheckHash returns an error unless hash is a bcrypt hash as Cassandra creates them, with an acceptable cost.
-func CheckHash(hash string) error {
+// CheckHash returns an error unless hash is a bcrypt hash as Cassandra creates them, whose cost is at most maxCost.
+func CheckHash(hash string, maxCost int) error {
 	cost, err := bcrypt.Cost([]byte(hash))
-	if err != nil || len(hash) != 60 || !strings.HasPrefix(hash, "$2a$") || cost > MaxCost {
+	if err != nil || len(hash) != 60 || !strings.HasPrefix(hash, "$2a$") || cost > MaxCassandraCost {
 		return cql.Invalidf("Invalid hashed password value. Please use jBcrypt.")
+	}
+	if cost > maxCost {
+		return cql.Invalidf("Only a superuser can set a hashed password whose cost is above %d", maxCost)
 	}
 	return nil
 }
@@ -145,7 +158,7 @@ func decode(token []byte) (user, password string, err error) {
 		return "", "", credentials("Authentication ID must not be null")
 	}
 	user = string(rest[i+1:])
-	if !utf8.ValidString(user) || len(user) > 255 || len(password) > maxPasswordBytes {
+	if !utf8.ValidString(user) {
 		return "", "", credentials("Provided username and/or password are incorrect")
 	}
 	return user, password, nil

@@ -58,7 +58,7 @@ func TestLogin(t *testing.T) {
 // TestHashes checks which passwords and hashes are accepted.
 func TestHashes(t *testing.T) {
 	h, err := Hash("secret")
-	if err != nil || CheckHash(h) != nil || bcrypt.CompareHashAndPassword([]byte(h), []byte("secret")) != nil {
+	if err != nil || CheckHash(h, MaxCost) != nil || bcrypt.CompareHashAndPassword([]byte(h), []byte("secret")) != nil {
 		t.Errorf("%q, %v", h, err)
 	}
 	if _, err := Hash(strings.Repeat("x", maxPasswordBytes+1)); err == nil {
@@ -66,7 +66,7 @@ func TestHashes(t *testing.T) {
 	}
 	rest := h[len("$2a$10$"):]
 	for _, bad := range []string{"", "x", "$2b$10$" + rest, "$2a$15$" + rest, "$2a$10$" + rest[1:], h + "x"} {
-		if CheckHash(bad) == nil {
+		if CheckHash(bad, MaxCost) == nil {
 			t.Errorf("%q is taken as a hash", bad)
 		}
 	}
@@ -76,7 +76,22 @@ func TestHashes(t *testing.T) {
 func TestDummyHashTakesAsLong(t *testing.T) {
 	cost, _ := bcrypt.Cost([]byte(dummyHash))
 	err := bcrypt.CompareHashAndPassword([]byte(dummyHash), []byte("secret"))
-	if CheckHash(dummyHash) != nil || cost != bcrypt.DefaultCost || !errors.Is(err, bcrypt.ErrMismatchedHashAndPassword) {
+	if CheckHash(dummyHash, MaxCost) != nil || cost != bcrypt.DefaultCost || !errors.Is(err, bcrypt.ErrMismatchedHashAndPassword) {
 		t.Errorf("the hash has the cost %d, and its check gives %v", cost, err)
 	}
 }
+
+// TestLongCredentials logs in as a role that Cassandra has created with a long name and a long password. Its hash covers 72 bytes.
+func TestLongCredentials(t *testing.T) {
+	name, password := strings.Repeat("n", 300), strings.Repeat("pä", 40)
+	p := NewPassword(func(string) (Role, bool, error) { return Role{SaltedHash: longPasswordHash, CanLogin: true}, true, nil }, 1)
+	for tried, right := range map[string]bool{password: true, password[:maxPasswordBytes]: true, password[:maxPasswordBytes-3]: false, "x" + password: false} {
+		user, err := p.Login(t.Context(), []byte("\x00"+name+"\x00"+tried), fair.Party{})
+		if (err == nil && user == name) != right || IsHashOf(longPasswordHash, tried) != right {
+			t.Errorf("the password of %d bytes gets: %v", len(tried), err)
+		}
+	}
+}
+
+// longPasswordHash comes from jBCrypt, the library that Cassandra uses.
+const longPasswordHash = "$2a$04$UZRC2av9IJvdi0JIAqo8E..N13FOliFAJI1W924PYn8MbL5daaM2C"

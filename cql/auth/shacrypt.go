@@ -12,6 +12,10 @@ import (
 // shaRounds is the default cost of SHA-crypt, and the only one that ScyllaDB uses.
 const shaRounds = 5000
 
+// maxSHAPassword is the most bytes that the system's crypt library hashes, so no role of ScyllaDB has a longer password. The time of
+// SHA-crypt grows with the length.
+const maxSHAPassword = 512
+
 // splitSHACrypt takes apart a hash of the form $6$SALT$KEY, which roles have that were imported from ScyllaDB.
 func splitSHACrypt(hash []byte) (salt, key []byte, ok bool) {
 	const maxSalt, keyLength = 16, 86
@@ -33,10 +37,10 @@ func comparison(dummy []byte) func(hash, password []byte) error {
 	return func(hash, password []byte) error {
 		salt, key, ok := splitSHACrypt(hash)
 		if !ok {
-			return bcrypt.CompareHashAndPassword(hash, password)
+			return compareBcrypt(hash, password)
 		}
-		_ = bcrypt.CompareHashAndPassword(dummy, password) // only its duration matters
-		if subtle.ConstantTimeCompare(key, crypt.KeySHACrypt(sha512.New, password, salt, shaRounds)) != 1 {
+		_ = compareBcrypt(dummy, password) // only its duration matters
+		if len(password) > maxSHAPassword || subtle.ConstantTimeCompare(key, crypt.KeySHACrypt(sha512.New, password, salt, shaRounds)) != 1 {
 			return bcrypt.ErrMismatchedHashAndPassword
 		}
 		return nil

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math/big"
 	"math/bits"
+	"sync"
 )
 
 // BigDecimal is the number Unscaled * 10^-Scale, like Java's BigDecimal. It is encoded as the scale (an int), followed by the unscaled
@@ -14,13 +15,27 @@ type BigDecimal struct {
 	Scale    int32
 }
 
-// Printing, rescaling and parsing a large number take quadratic time, so these operations have limits. maxNumberBytes limits the length of
-// a varint that is printed or rescaled, including the varint inside a decimal. maxNumberDigits limits the length of a text that is parsed
-// as a number. Longer values can still be stored and returned. Deviation: Cassandra has no limits.
+// The time to parse, print or rescale a number grows much faster than its length.
 const (
-	maxNumberBytes  = 16 << 10
+	// maxNumberDigits limits the length of a text that is parsed as a number. Longer numbers can be bound as values. Deviation: Cassandra
+	// has no limit.
 	maxNumberDigits = 39456
+	// longNumberBits is the length above which numbers are printed and rescaled one at a time. Any stored number must be readable, but a
+	// number of several MiB takes many seconds, and clients must not occupy all processors that way.
+	longNumberBits = 8 * 16 << 10
 )
+
+// longNumbers is held during the work on a number of more than longNumberBits.
+var longNumbers sync.Mutex
+
+// awaitTurn waits until the caller may work on a number of the given length in bits. The caller calls the result when it is done.
+func awaitTurn(length int) (done func()) {
+	if length <= longNumberBits {
+		return func() {}
+	}
+	longNumbers.Lock()
+	return longNumbers.Unlock
+}
 
 // ParseVarintBytes decodes a varint, which is a big-endian two's complement number of any length. An empty value is 0.
 func ParseVarintBytes(v []byte) *big.Int {
@@ -175,11 +190,7 @@ func compareLarge(a *big.Int, scaleA int64, b *big.Int, scaleB int64) int {
 	case lowB+log10Of2+slack < lowA:
 		return 1
 	}
-	if diff := scaleB - scaleA; diff > maxNumberDigits || diff < -maxNumberDigits {
-		// The scales differ too much to convert one number to the other's scale. This happens only for very long numbers of similar
-		// magnitude, and these get an arbitrary but consistent order.
-		return cmp.Or(cmp.Compare(lowA, lowB), cmp.Compare(scaleA, scaleB))
-	}
+	defer awaitTurn(max(a.BitLen(), b.BitLen()))()
 	if scaleA < scaleB {
 		return shiftDigits(a, scaleB-scaleA).CmpAbs(b)
 	}

@@ -1,21 +1,14 @@
 package types
 
 import (
-	"bytes"
+	"math/big"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/helenusdb/helenus/internal/harness"
 )
 
-// TestHostileNumbers checks that very long numbers are refused or printed as bytes, because converting them would take
-// too much processor time.
+// TestHostileNumbers checks that very long numbers are refused as text, because parsing them would take too much processor time.
 func TestHostileNumbers(t *testing.T) {
-	long := append([]byte{0, 0, 0, 2}, bytes.Repeat([]byte{0x7f}, 1<<20)...)
-	longer := append([]byte{0xff, 0xfe, 0, 0}, bytes.Repeat([]byte{0x7f}, 1<<20-54000)...)
 	digits := strings.Repeat("9", 1<<20)
-	start := time.Now()
 	for _, typ := range []*Type{TVarint, TDecimal} {
 		if _, err := typ.FromString(digits); err == nil {
 			t.Errorf("%s of a million digits is read", typ)
@@ -23,18 +16,34 @@ func TestHostileNumbers(t *testing.T) {
 		if _, err := typ.FromJSON(digits); err == nil {
 			t.Errorf("%s of a million digits is read from JSON", typ)
 		}
-		if got := typ.AppendText(nil, long); !bytes.HasPrefix(got, []byte("0x")) {
-			t.Errorf("%s of a MiB prints as %.20s", typ, got)
-		}
-		if got := typ.AppendJSON(nil, long); !bytes.HasPrefix(got, []byte(`"0x`)) {
-			t.Errorf("%s of a MiB prints as %.20s in JSON", typ, got)
-		}
-		if typ.Compare(long, longer) != -typ.Compare(longer, long) {
-			t.Errorf("%s: the order of long numbers is inconsistent", typ)
+	}
+}
+
+// TestLongStoredNumbers checks that numbers which are too long for a literal are still printed and ordered correctly.
+func TestLongStoredNumbers(t *testing.T) {
+	const digits = 2 * maxNumberDigits
+	nines := shiftDigits(big.NewInt(1), digits)
+	nines.Sub(nines, big.NewInt(1))
+	for _, c := range []struct {
+		typ   *Type
+		value []byte
+		text  string
+	}{
+		{TVarint, AppendVarint(nil, nines), strings.Repeat("9", digits)},
+		{TDecimal, AppendDecimal(nil, BigDecimal{nines, 2}), strings.Repeat("9", digits-2) + ".99"},
+	} {
+		for _, got := range [][]byte{c.typ.AppendText(nil, c.value), c.typ.AppendJSON(nil, c.value), c.typ.AppendCQL(nil, c.value)} {
+			if string(got) != c.text {
+				t.Errorf("a %s is printed as %.20s", c.typ, got)
+			}
 		}
 	}
-	if d := time.Since(start); d > harness.TimeLimit(3*time.Second) { // it takes a tenth of a second, but the machine may be busy
-		t.Errorf("long numbers take %v", d)
+	almostOne := AppendDecimal(nil, BigDecimal{nines, digits})
+	for text, want := range map[string]int{"0.6": 1, "0.9": 1, "0.99": 1, "1": -1, "1.1": -1} {
+		other, err := TDecimal.FromString(text)
+		if got := TDecimal.Compare(almostOne, other); err != nil || got != want || TDecimal.Compare(other, almostOne) != -want {
+			t.Errorf("0.999... compares with %s as %d: %v", text, got, err)
+		}
 	}
 }
 

@@ -90,6 +90,7 @@ func wholeDigits(n uint64, size int) (digits string, exponent int) {
 // AppendText appends d like Java's BigDecimal.toString. The text has an exponent if the scale is negative, or if the first digit lies more
 // than six places after the point.
 func (d BigDecimal) AppendText(dst []byte) []byte {
+	defer awaitTurn(d.Unscaled.BitLen())()
 	if d.Scale == 0 {
 		return d.Unscaled.Append(dst, 10)
 	}
@@ -129,7 +130,7 @@ func (d BigDecimal) AppendText(dst []byte) []byte {
 // appendVarintText appends a big-endian two's complement number of any length in decimal.
 func appendVarintText(dst, v []byte) []byte {
 	if len(v) > 8 {
-		return ParseVarintBytes(v).Append(dst, 10)
+		return BigDecimal{Unscaled: ParseVarintBytes(v)}.AppendText(dst)
 	}
 	n := int64(0)
 	if v[0] >= 0x80 {

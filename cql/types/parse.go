@@ -41,7 +41,7 @@ func (p *nameParser) cqlSyntax() *cql.Error {
 
 // cqlType parses a type.
 func (p *nameParser) cqlType(udt func(ks, name string) *Type, depth int) (*Type, error) {
-	if depth > maxTypeDepth {
+	if depth > 2*maxTypeDepth+1 { // each level of a type may be wrapped in frozen<>
 		return nil, p.cqlSyntax()
 	}
 	if p.take('\'') {

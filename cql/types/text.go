@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// wellFormed reports whether v has a valid length for the native type t, and is not too long to print. A value that fails this test is
-// printed as a blob.
+// wellFormed reports whether v has a valid length for the native type t. A value that fails this test is printed as a blob.
 func (t *Type) wellFormed(v []byte) bool {
 	switch t.Kind {
 	case Boolean, Tinyint:
@@ -22,9 +21,9 @@ func (t *Type) wellFormed(v []byte) bool {
 	case Inet:
 		return len(v) == 4 || len(v) == 16
 	case Decimal:
-		return len(v) >= 4 && len(v) <= maxNumberBytes
+		return len(v) >= 4
 	case Varint:
-		return len(v) > 0 && len(v) <= maxNumberBytes
+		return len(v) > 0
 	case Duration:
 		_, err := ParseDurationBytes(v)
 		return err == nil

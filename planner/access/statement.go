@@ -128,8 +128,10 @@ func (c *call) checkOptions(o *ast.RoleOptions) error {
 		name = "HASHED_PASSWORD"
 	case o.Options:
 		name = "OPTIONS"
+	case o.HashedPassword != nil && c.rights.superuser:
+		return auth.CheckHash(*o.HashedPassword, auth.MaxCassandraCost)
 	case o.HashedPassword != nil:
-		return auth.CheckHash(*o.HashedPassword)
+		return auth.CheckHash(*o.HashedPassword, auth.MaxCost)
 	}
 	if name == "" {
 		return nil

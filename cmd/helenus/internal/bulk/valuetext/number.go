@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"math/big"
 	"regexp"
 	"strconv"
 	"strings"
@@ -46,6 +47,19 @@ func (c Parser) number(dst []byte, t *types.Type, s string) (_ []byte, err error
 	case types.Double:
 		x, err = parseFloat(s)
 		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(x))
+	// Type.FromString limits the digits, but a file may hold any number that a table can.
+	case types.Varint:
+		if v, ok := new(big.Int).SetString(s, 10); ok {
+			dst = types.AppendVarint(dst, v)
+		} else {
+			err = strconv.ErrSyntax
+		}
+	case types.Decimal:
+		if v, ok := types.ParseDecimal(s); ok {
+			dst = types.AppendDecimal(dst, v)
+		} else {
+			err = strconv.ErrSyntax
+		}
 	default:
 		var v []byte
 		v, err = t.FromString(s)
