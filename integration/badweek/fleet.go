@@ -53,7 +53,7 @@ func (f *fleet) claimBlock() (err error) {
 func (f *fleet) close() {
 	for _, n := range f.made {
 		n.destroy()
-		n.wires.close()
+		n.wires.Close()
 	}
 	_ = f.claim.Close()
 }

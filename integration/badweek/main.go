@@ -27,6 +27,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/helenusdb/helenus/integration/machine"
 )
 
 // usualPace keeps a week cheap, so that many run side by side.
@@ -54,7 +56,7 @@ func main() {
 
 	var err error
 	if c.programs.current == "" {
-		c.programs.current, err = buildProgram()
+		c.programs.current, err = machine.Build()
 	}
 	for _, name := range []*string{&c.programs.current, &c.programs.old, &c.dir} { // the nodes have another working folder
 		if *name != "" && err == nil {

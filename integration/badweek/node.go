@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/integration/machine"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/stray"
 	"github.com/helenusdb/helenus/internal/testutil/faults"
@@ -38,7 +39,7 @@ type node struct {
 	// folder has the files from before the last start, or is nil if that start is not judged by them.
 	folder *stray.Folder
 
-	wires   wires
+	wires   machine.Wires
 	process *os.Process // nil while the node is meant to be down
 	ended   chan struct{}
 	command *exec.Cmd // of the last start; its state may be read once ended is closed
@@ -65,11 +66,12 @@ func (n *node) launch(program string, env, flags []string) {
 	must(err)
 	env = append(slices.Clip(env), harness.RoomyDisk+"=1")
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.Env, cmd.SysProcAttr = filepath.Dir(n.dir), out, out, env, endWithParent()
-	if tiny := os.Getenv(storage.TinyBudgetVariable); tiny != "" && filepath.Base(program) == programName { // earlier versions take it for a setting
+	if tiny := os.Getenv(storage.TinyBudgetVariable); tiny != "" && filepath.Base(program) == machine.ProgramName { // earlier versions take it for a setting
 		cmd.Env = append(slices.Clip(env), storage.TinyBudgetVariable+"="+tiny)
 	}
-	n.wires.close()
-	wires, started := connect(cmd, n.machine)
+	n.wires.Close()
+	wires, started, wiring := machine.Connect(cmd, n.machine)
+	must(wiring)
 	defer started()
 	n.wires, n.command = wires, cmd
 	must(startDrowsy(cmd))

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/integration/machine"
 	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
@@ -14,7 +15,7 @@ const firstSeed, weeks, steps = 21, 6, 15
 // TestWeeks runs a few seeds, a third of them with encryption. make badweek runs hundreds, and with an older version.
 func TestWeeks(t *testing.T) {
 	spareport.NeedAddresses(t)
-	program, err := buildProgram()
+	program, err := machine.Build()
 	if err != nil {
 		t.Fatal(err)
 	}

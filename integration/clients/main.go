@@ -22,6 +22,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/integration/clients/check"
+	"github.com/helenusdb/helenus/integration/clients/install"
 )
 
 func main() {
@@ -79,7 +80,7 @@ type cell struct {
 
 func (t *table) client(c client, s *servers) {
 	r := row{client: c.name, cells: map[int]cell{}}
-	if err := c.install(installer{there: t.quick}); err != nil {
+	if err := c.install(install.Installer{Cached: t.quick}); err != nil {
 		r.absent = err.Error()
 		t.rows = append(t.rows, r)
 		return

@@ -26,6 +26,8 @@ type Ring struct {
 	env  [][]string // additional environment of each node
 	args []string
 	net  string // 127.A.B
+	// prepare, unless nil, changes the command of a node before each start. Its result is called after that start.
+	prepare func(node int, cmd *exec.Cmd) (started func(), err error)
 	// attached says that the nodes were not started by this package.
 	attached bool
 	// processes holds the *os.Process of each node, also while it starts.
@@ -54,6 +56,11 @@ func NewRingFrom(program string, env [][]string, args ...string) (*Ring, error) 
 // NewRingWith is NewRing with a value for Ring.Env.
 func NewRingWith(n int, env []string, args ...string) (*Ring, error) {
 	return (&Ring{Env: slices.Clone(env), env: make([][]string, n), args: args}).found()
+}
+
+// NewPreparedRing starts n nodes from a program. It calls "prepare" with the command of a node before each start, and its result after it.
+func NewPreparedRing(program string, n int, prepare func(node int, cmd *exec.Cmd) (started func(), err error)) (*Ring, error) {
+	return (&Ring{Program: program, env: make([][]string, n), prepare: prepare}).found()
 }
 
 // found chooses the ring's folder and addresses, and starts its first nodes.
@@ -113,6 +120,13 @@ func (r *Ring) start(i int, args ...string) (*Node, error) {
 	n.cmd.Env = append(os.Environ(), r.Env...)
 	if i < len(r.env) {
 		n.cmd.Env = append(n.cmd.Env, r.env[i]...)
+	}
+	if r.prepare != nil {
+		started, err := r.prepare(i, n.cmd)
+		if err != nil {
+			return nil, err
+		}
+		defer started()
 	}
 	if err := n.cmd.Start(); err != nil {
 		return nil, err
