@@ -400,6 +400,26 @@ campaigns:
     make: build
     run: integration/clients/run.sh -ring
 
+  - name: applications
+    shows: Drawn applications for Go, Python, Java and Node.js get the right answer or an error, also while a node is killed, paused or restarted.
+    needs: Python 3, Java, Maven and Node.js
+    takes: 15 minutes
+    schedule: nightly
+    seeds: 24
+    make: build
+    tests: [integration/applications TestApplications]
+    flags: -tags=outside -timeout=4h
+
+  - name: applications-sick
+    shows: Those applications get the right answer or an error beside a node whose disk hangs, or whose links are slow or cut.
+    needs: Python 3, Java, Maven and Node.js
+    takes: 10 minutes
+    schedule: nightly
+    seeds: 12
+    make: build
+    tests: [integration/applications TestApplicationsBesideSickNode]
+    flags: -tags=outside -timeout=4h
+
   - name: suites
     shows: The drivers' own test suites pass on one node, on three and with ccm, or have a reason for each failure.
     needs: Python 3, Node.js and git
