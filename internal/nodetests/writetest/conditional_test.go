@@ -127,19 +127,20 @@ func TestWriteAfterRaisedBallot(t *testing.T) {
 	})
 }
 
-// TestUnreadRowsKeepTheirOrder changes a row under a condition on the static row, so that the row is not read.
+// TestUnreadRowsKeepTheirOrder changes a row in batches whose condition is on another row, so that the changed row is not read.
 func TestUnreadRowsKeepTheirOrder(t *testing.T) {
+	const plain = "UPDATE ks.t SET %s WHERE k = 0 AND c = 1"
+	const batch = "BEGIN BATCH UPDATE ks.t SET w = null WHERE k = 0 AND c = 0 IF v = null " + plain + " APPLY BATCH"
 	onOneAndThree(t, func(r *rig) {
 		own := &clock{unit: time.Millisecond}
-		r.do(0, own, "INSERT INTO ks.t (k, c, s) VALUES (0, 0, 1)")
 		nextMillisecond()
-		r.do(0, own, "UPDATE ks.t SET l = l + [1] WHERE k = 0 AND c = 1")
-		r.do(1, own, "UPDATE ks.t SET l = l + [2], v = 2 WHERE k = 0 AND c = 1 IF s = 1")
-		r.do(2, own, "UPDATE ks.t SET l = l + [3], v = 3 WHERE k = 0 AND c = 1")
+		r.do(0, own, plain, "l = l + [1]")
+		r.do(1, own, batch, "l = l + [2], v = 2")
+		r.do(2, own, plain, "l = l + [3], v = 3")
 		nextMillisecond()
 		time.Sleep(hop)
-		r.do(0, &clock{unit: time.Microsecond}, "UPDATE ks.t SET w = 1 WHERE k = 0 AND c = 1 IF s = 1")
-		r.do(1, own, "UPDATE ks.t SET w = 2 WHERE k = 0 AND c = 1 IF s = 1")
+		r.do(0, &clock{unit: time.Microsecond}, batch, "w = 1")
+		r.do(1, own, batch, "w = 2")
 		if got := r.rows("v, w, l", "k = 0 AND c = 1"); got != `{"v": 3, "w": 2, "l": [1, 2, 3]}` {
 			r.T.Error(got)
 		}
