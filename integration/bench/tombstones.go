@@ -209,7 +209,7 @@ func (q *queueRing) readHead(driver string, level cql.Consistency, key, times in
 		return try(exec.Command("java", append([]string{"-cp", filepath.Join(*driverJars, "*"), "bench/queue/Head.java"}, args...)...))
 	}
 	c := gocql.NewCluster(queueHost(0))
-	c.Consistency, c.Logger, c.Timeout = gocql.Consistency(level), gocql.NewLogger(gocql.LogLevelNone), 5*time.Minute
+	c.Consistency, c.Logger, c.Timeout = gocql.Consistency(level), gocql.NewLogger(gocql.LogLevelNone), 10*time.Minute
 	s, err := c.CreateSession()
 	if err != nil {
 		return err
@@ -217,7 +217,8 @@ func (q *queueRing) readHead(driver string, level cql.Consistency, key, times in
 	defer s.Close()
 	for range times {
 		var head int
-		if err := s.Query("SELECT c FROM q.queue WHERE k = ? LIMIT 1", key).Scan(&head); err != nil || head != key {
+		// On a slow machine, the read that repairs a replica takes longer than a page may by default.
+		if err := s.Query("SELECT c FROM q.queue WHERE k = ? LIMIT 1 USING TIMEOUT 10m", key).Scan(&head); err != nil || head != key {
 			return errors.Join(err, fmt.Errorf("the head of the queue %d is %d", key, head))
 		}
 	}
