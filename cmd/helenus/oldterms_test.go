@@ -56,3 +56,20 @@ func TestOldTermsAreBuiltAgain(t *testing.T) {
 		}
 	}
 }
+
+// TestOldKeysAreBuiltAgain opens the folder of a killed node of 0.4.0, whose classic index on a decimal has the values' bytes as its keys.
+// The table has the flushed rows (1, 1.5), (2, 1.50) and (3, 2), and the commit log has (4, 1.500).
+func TestOldKeysAreBuiltAgain(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	data := filepath.Join(t.TempDir(), "node")
+	unpack(t, "testdata/old-keys.tar.gz", data)
+	for start := range 3 {
+		o := operate(t, data)
+		got, want := o.rows("SELECT k FROM ks.prices WHERE v = 1.5"), o.rows("SELECT k FROM ks.prices WHERE k IN (1, 2, 4)")
+		if slices.Sort(got); len(got) != 3 || !slices.Equal(got, want) {
+			t.Errorf("at start %d, the index finds %q, want %q", start, got, want)
+		}
+		o.stop(t)
+	}
+}
