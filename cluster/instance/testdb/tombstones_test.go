@@ -47,7 +47,8 @@ func TestTombstonesFailAsInCassandra(t *testing.T) {
 	})
 }
 
-// TestPageEndsBeforeItsTimeout reads the head of a queue over links that are too slow for one page.
+// TestPageEndsBeforeItsTimeout reads the head of a queue over links that are too slow for one page. Only a client that
+// has asked for short pages gets several.
 func TestPageEndsBeforeItsTimeout(t *testing.T) {
 	harness.Tier2(t)
 	onOneAndThree(t, "tombstone_failure_policy=continue tombstone_failure_threshold=10 read_request_timeout=120ms", func(t *testing.T, r *rig) {
@@ -56,10 +57,11 @@ func TestPageEndsBeforeItsTimeout(t *testing.T) {
 			n.SlowLink(20 * time.Millisecond)
 		}
 		for _, c := range []struct {
-			driver, using string
-			least, most   int // pages
-		}{{"", "", 3, 6}, {"", " USING TIMEOUT 10s", 1, 1}, {"Apache Cassandra Java Driver", "", 2, 2}} {
-			conn := r.connect(0, client.Options{Driver: c.driver}).conn
+			short       bool
+			using       string
+			least, most int // pages
+		}{{true, "", 3, 6}, {true, " USING TIMEOUT 10s", 1, 1}, {false, "", 1, 1}} {
+			conn := r.connect(0, client.Options{ShortPages: c.short}).conn
 			q := wire.Query{Text: []byte("SELECT a FROM k.q WHERE k = 1 LIMIT 1" + c.using), QueryParams: wire.QueryParams{Consistency: cql.Quorum, PageSize: 5000}}
 			pages, rows := 0, 0
 			for ; pages == 0 || q.PagingState != nil && pages < 10; pages++ {
