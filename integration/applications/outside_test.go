@@ -24,7 +24,7 @@ func TestApplications(t *testing.T) {
 	installDrivers(t)
 	faults := append([]fault{noFault, noFault}, processFaults...)
 	for seed := range harness.Seeds(t, 12) {
-		check(t, &trial{seed: seed, nodes: 1 + 2*int(seed%2), drivers: allDrivers, fault: faults[seed/2%uint64(len(faults))], applications: 30, scale: 1})
+		check(t, &trial{seed: seed, nodes: 1 + 2*int(seed%2), drivers: allDrivers, fault: faults[seed/2%uint64(len(faults))], applications: 20, scale: 1})
 	}
 }
 
@@ -37,6 +37,6 @@ func TestApplicationsBesideSickNode(t *testing.T) {
 	}
 	for seed := range harness.Seeds(t, len(machineFaults)) {
 		f := machineFaults[seed%uint64(len(machineFaults))]
-		check(t, &trial{seed: seed, nodes: 3, drivers: allDrivers, fault: f, simulated: program, applications: 30, scale: 100})
+		check(t, &trial{seed: seed, nodes: 3, drivers: allDrivers, fault: f, simulated: program, applications: 10, scale: 100})
 	}
 }

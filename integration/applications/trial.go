@@ -22,7 +22,7 @@ type trial struct {
 	fault   fault
 	// simulated is the program for a fault that needs simulated machines, and "" otherwise.
 	simulated string
-	// Each driver runs at least this many applications, and goes on until the fault is over.
+	// Each driver runs applications while the fault lasts, and then until this many more have got answers.
 	applications int
 	// scale divides the sizes of the shelves.
 	scale int
@@ -71,17 +71,15 @@ func (x *trial) perform(ctx context.Context) (runs [][]run, err error) {
 		const keysPerDriver = 1_000_000
 		a := &author{random: harness.Rand(random.Uint64()), promises: d.promises(x.nodes, &x.fault), shelves: shelves, key: i * keysPerDriver}
 		running.Go(func() {
-			for failures[i] == nil && (len(runs[i]) < x.applications || !over.Load()) {
-				var r run
-				r, failures[i] = execute(interpreters[i], a.draw())
-				runs[i] = append(runs[i], r)
+			var err error
+			if runs[i], err = x.drive(interpreters[i], a, &over); err != nil {
+				failures[i] = fmt.Errorf("%s: %w", d.name, err)
 			}
 		})
 	}
 	if x.fault.strike != nil {
 		time.Sleep(time.Duration(random.IntN(2000)) * time.Millisecond)
 		err = x.fault.strike(c, random.IntN(x.nodes))
-		time.Sleep(3 * time.Second) // the drivers come back, and hints arrive
 	}
 	over.Store(true)
 	running.Wait()
@@ -89,6 +87,25 @@ func (x *trial) perform(ctx context.Context) (runs [][]run, err error) {
 		return nil, err
 	}
 	return runs, audit(ctx, c.Host(0), runs)
+}
+
+// drive runs applications until the fault is over, and enough of them have got answers after it. So a driver that never comes back to the
+// cluster fails the trial, when trialTime ends its interpreter.
+func (x *trial) drive(in interpreter, a *author, over *atomic.Bool) (runs []run, err error) {
+	for left := x.applications; left > 0; {
+		counts := over.Load()
+		r, err := execute(in, a.draw())
+		if err != nil {
+			return nil, err
+		}
+		runs = append(runs, r)
+		if sliceutil.All(r.seen, outcome.failed) {
+			time.Sleep(100 * time.Millisecond) // a driver without a connection fails at once
+		} else if counts {
+			left--
+		}
+	}
+	return runs, nil
 }
 
 // execute runs and judges an application.
@@ -102,9 +119,6 @@ func execute(in interpreter, app application) (r run, err error) {
 		r.seen = append(r.seen, seen...)
 	}
 	r.judgeSeen("", r.seen)
-	if sliceutil.All(r.seen, outcome.failed) {
-		time.Sleep(100 * time.Millisecond) // a driver without a connection fails at once
-	}
 	return r, nil
 }
 

@@ -51,8 +51,5 @@ func check(t *testing.T, x *trial) {
 				t.Errorf("%s: no call of a %s was answered", d.name, kind)
 			}
 		}
-		if failed == calls {
-			t.Errorf("%s: no call was answered", d.name)
-		}
 	}
 }
