@@ -8,7 +8,6 @@ package applications
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 )
 
@@ -115,17 +114,16 @@ func (app *application) lastCall() step {
 	return step{Calls: calls[len(calls)-1:]}
 }
 
-// describe lists the calls beside their outcomes, and leaves out lines that repeat the one before.
+// describe lists the calls beside their outcomes.
 func (app *application) describe(seen []outcome) string {
 	var lines []string
 	for _, s := range app.steps {
 		lines = append(lines, fmt.Sprintf("%d calls, pipelined: %v", len(s.Calls), s.Pipelined))
 		for i, c := range s.Calls {
-			lines = append(lines, fmt.Sprintf("  %s %v, taking %s, page size %d: %d rows %.60s %.120s",
-				c.Text, c.Values, c.Take, c.PageSize, len(seen[i].Rows), strings.Join(seen[i].Rows, " "), seen[i].Error))
+			lines = append(lines, fmt.Sprintf("  %d: %s %v, taking %s, page size %d: %d rows %.60s %.120s",
+				i, c.Text, c.Values, c.Take, c.PageSize, len(seen[i].Rows), strings.Join(seen[i].Rows, " "), seen[i].Error))
 		}
 		seen = seen[len(s.Calls):]
 	}
-	lines = slices.Compact(lines)
-	return strings.Join(lines[:min(len(lines), 70)], "\n")
+	return strings.Join(lines, "\n")
 }

@@ -35,15 +35,22 @@ func (a *author) setRegister(value int) operation {
 func (a *author) register() application {
 	var operations []operation
 	value := 0
-	for i := range 4 + a.random.IntN(40) {
-		fresh, guess := i+1, pick(a.random, max(value, 1), max(value, 1), max(value, 1), -1)
+	for range pick(a.random, 5, 40, 300) {
+		fresh, guess := len(operations)+1, pick(a.random, max(value, 1), max(value, 1), max(value, 1), -1)
 		o := pick(a.random, a.readRegister(), a.readRegister(), a.setRegister(fresh), a.setRegister(fresh),
 			operation{call: call{Text: "DELETE FROM app.registers WHERE k = ?", Values: []int{a.key}, Take: nothing}},
 			operation{call{Text: "INSERT INTO app.registers (k, v) VALUES (?, ?) IF NOT EXISTS", Values: []int{a.key, fresh}, Take: applied}, 0, fresh},
 			operation{call{Text: "UPDATE app.registers SET v = ? WHERE k = ? IF v = ?", Values: []int{fresh, a.key, guess}, Take: applied}, guess, fresh},
 			operation{call{Text: "DELETE FROM app.registers WHERE k = ? IF v = ?", Values: []int{a.key, guess}, Take: applied}, guess, 0})
-		value, _ = o.apply(value)
-		operations = append(operations, o)
+		// A plain write is most easily lost just behind a conditional one, and only a read before the next write shows the loss.
+		next := []operation{o}
+		if o.Take == applied && a.random.IntN(2) == 0 {
+			next = append(next, a.setRegister(fresh+1), a.readRegister())
+		}
+		for _, o := range next {
+			value, _ = o.apply(value)
+		}
+		operations = append(operations, next...)
 	}
 	operations = append(operations, a.readRegister())
 	var calls []call

@@ -13,7 +13,7 @@ func TestMain(m *testing.M) { os.Exit(start.WithDefaultPorts(m.Run)) }
 // TestGoApplications runs one small trial with the driver that needs no installation.
 func TestGoApplications(t *testing.T) {
 	harness.Tier2(t)
-	check(t, &trial{seed: 1, nodes: 1, drivers: []driver{goDriver}, fault: noFault, applications: 20, scale: 100})
+	check(t, &trial{seed: 1, nodes: 1, drivers: []driver{goDriver}, fault: noFault, applications: 12, scale: 100})
 }
 
 // check performs a trial, and reports the first wrong answer of each driver to each kind of application. Errors are allowed, so it also
