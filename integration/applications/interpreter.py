@@ -47,14 +47,14 @@ def send(call: Call) -> Callable[[], Outcome]:
         if call["pageSize"]:
             statement.fetch_size = call["pageSize"]
         future = session.execute_async(statement)
-    except Exception as error:
+    except Exception as error:  # noqa: BLE001 (the driver's errors have no common base)
         failure: Outcome = {"error": repr(error)}
         return lambda: failure
 
     def wait() -> Outcome:
         try:
             return {"rows": take(future.result(), call["take"])}
-        except Exception as error:
+        except Exception as error:  # noqa: BLE001 (the driver's errors have no common base)
             return {"error": repr(error)}
 
     return wait
