@@ -75,9 +75,7 @@ func encryptedSession(t *testing.T, n *start.Node, version int, trusted, own str
 func TestEncryption(t *testing.T) {
 	store := identity(t)
 	n := encryptedNode(t, fmt.Sprintf("keystore: %q", store))
-	if !strings.Contains(n.Log(), "(encrypted)...") {
-		t.Errorf("the log says otherwise:\n%s", n.Log())
-	}
+	harness.Await(t, "the log says that the port is encrypted", func() bool { return strings.Contains(n.Log(), "(encrypted)...") })
 	for _, version := range []int{4, 5} {
 		s, err := encryptedSession(t, n, version, store, "")
 		if err != nil {
