@@ -160,7 +160,7 @@ var allowedImports = map[string]string{
 		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/gossip " +
 		"cluster/peers/gossip/gossippart cluster/ring cql/schema",
 	"cluster/requests/coordinator": "cluster/messaging cluster/requests/paxos cluster/requests/paxos/hidden cluster/requests/stuck cluster/ring " +
-		"cql cql/schema cql/token internal/latency storage/answer storage/merge storage/request storage/row",
+		"cql cql/schema cql/token cql/types internal/latency storage/answer storage/merge storage/request storage/row",
 	"cluster/requests/paxos": "cql/schema",
 	"cluster/requests/paxos/ballots": "cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/requests/coordinator cluster/requests/replica cluster/ring " +
