@@ -155,6 +155,13 @@ campaigns:
     seeds: 100
     tests: [internal/nodetests/pagetest TestPagesAreFull]
 
+  - name: mixed-writes
+    shows: Plain and conditional writes to one row take effect in their order, with each kind of timestamps, on one node and on three.
+    takes: 2 minutes
+    schedule: nightly
+    seeds: 100
+    tests: [internal/nodetests/writetest TestMixedWritesKeepTheirOrder]
+
   - name: cluster-seeds
     shows: The other seeded tests of whole nodes in virtual time pass with many seeds.
     takes: an hour
@@ -252,7 +259,7 @@ campaigns:
     takes: half an hour
     schedule: nightly
     make: build
-    env: RELEASED="${RELEASED-eac56afa 11f918d7 ba541cb4 40fd4248}" WITH_FEEDS="${WITH_FEEDS-11f918d7 ba541cb4 40fd4248}"
+    env: RELEASED="${RELEASED-eac56afa 11f918d7 ba541cb4 40fd4248 1e454242}" WITH_FEEDS="${WITH_FEEDS-11f918d7 ba541cb4 40fd4248 1e454242}"
     run: |
       code=0
       for commit in $RELEASED; do
