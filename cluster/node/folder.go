@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/system"
+	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration/foreign"
 	"github.com/helenusdb/helenus/cluster/tables/atrest"
@@ -20,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/logfolder"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -35,25 +37,27 @@ const InitMark = "init.pending"
 // freshNames are the file names that the folder of a new node may contain. An interrupted start leaves some of them behind, and an empty
 // volume has lost+found. Any other name means that the folder belongs to somebody else, unless vfs.IsClutter says that the name can be
 // ignored.
-var freshNames = []string{"lost+found", lockName, InitMark, smallfile.Format.Name, smallfile.Format.Name + ".new", metadataName, metadataName + ".new"}
-
-// ImageMark is the pattern of the empty file that names the container image in which a node was founded. It is created before the node's
-// own files.
-const ImageMark = "founded-in-*.mark"
+var freshNames = []string{
+	"lost+found", LockName, InitMark, smallfile.Format.Name, smallfile.Format.Name + ".new", smallfile.LogPlace.Name, smallfile.LogPlace.Name + ".new",
+	metadataName, metadataName + ".new",
+}
 
 func isFresh(name string) bool {
-	isMark, _ := path.Match(ImageMark, name) // the pattern is well-formed
+	isMark, _ := path.Match(logfolder.ImageMark, name) // the pattern is well-formed
 	return isMark || slices.Contains(freshNames, name) || vfs.IsClutter(name)
 }
 
 // usedNames returns those names in dir that the folder of a new node may not contain. An empty folder for the commit log is allowed,
-// because a container image links that folder to another place before the first start.
+// because it is made or mounted before the node's first file.
 func usedNames(fsys vfs.FS, dir string, names []string) []string {
 	used := slices.DeleteFunc(slices.Clone(names), isFresh)
-	if slices.Equal(used, []string{"commitlog"}) {
-		if inside, err := fsys.List(path.Join(dir, used[0])); err == nil && len(slices.DeleteFunc(inside, isFresh)) == 0 {
-			return nil
-		}
+	if len(used) != 1 {
+		return used
+	}
+	inside, err := fsys.List(path.Join(dir, used[0]))
+	isLog := used[0] == logfolder.Name || slices.Contains(inside, smallfile.LogMark.Name)
+	if isLog && (err == nil || errors.Is(err, fs.ErrNotExist)) && len(slices.DeleteFunc(inside, isFresh)) == 0 {
+		return nil
 	}
 	return used
 }
@@ -164,9 +168,8 @@ type externalFolder struct {
 // hasHome reports whether the external folder was last used together with the data folder "home". A new node then knows that it
 // replaces the node that last used the external folder.
 func (b *externalFolder) hasHome(fsys vfs.FS, home string) bool {
-	text, err := smallfile.Home.Load(fsys, b.dir)
-	was, whole := strings.CutSuffix(string(text), "\n")
-	return err == nil && whole && vfs.Same(fsys, was, home)
+	was := logfolder.Home(fsys, b.dir)
+	return was != "" && vfs.Same(fsys, was, home)
 }
 
 // externalFolders returns the configured folders that lie outside the data folder.
@@ -254,26 +257,42 @@ func (n *Node) markExternalFolders() error {
 	return nil
 }
 
-// takeFolder locks the data folder for this process.
-func (n *Node) takeFolder(ctx context.Context) error {
-	o := &n.opts
-	lock := path.Join(o.Dir, lockName)
-	_, err := o.FS.Stat(lock)
-	locked := err == nil
-	if locked { // lock before reading files that another process may be writing
+// Inspect returns the error with which Open would refuse the node's folders. It changes nothing.
+func Inspect(ctx context.Context, o Options) error {
+	n := newNode(o, loop.NewRandom())
+	defer n.disks.close()
+	if _, err := n.lockAndInspect(ctx); err != nil {
+		return err
+	}
+	return n.unlock()
+}
+
+// lockAndInspect is inspectFolder under the folder's lock. A folder without the lock's file is not locked, so that it stays unchanged.
+func (n *Node) lockAndInspect(ctx context.Context) (*nodeRestore, error) {
+	if lock := path.Join(n.opts.Dir, LockName); exists(n.opts.FS, lock) { // lock before reading files that another process may be writing
 		if err := n.lockFolder(lock); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	restored, err := n.inspectFolder(ctx)
 	if err != nil {
-		return errors.Join(err, n.unlock())
+		return nil, errors.Join(err, n.unlock())
 	}
-	if !locked {
+	return restored, nil
+}
+
+// takeFolder locks the data folder for this process.
+func (n *Node) takeFolder(ctx context.Context) error {
+	o := &n.opts
+	restored, err := n.lockAndInspect(ctx)
+	if err != nil {
+		return err
+	}
+	if n.lock == nil {
 		if err := o.FS.MkdirAll(o.Dir); err != nil {
 			return fmt.Errorf("data folder: %w", err)
 		}
-		if err := n.lockFolder(lock); err != nil {
+		if err := n.lockFolder(path.Join(o.Dir, LockName)); err != nil {
 			return err
 		}
 	}
@@ -281,6 +300,9 @@ func (n *Node) takeFolder(ctx context.Context) error {
 	o.removeUnfinishedSaves()
 	if err = n.disks.probe(o.Dir, true); err == nil {
 		n.folder, err = format.Open(o.FS, o.Dir)
+	}
+	if err == nil {
+		err = n.takeLog(ctx, restored)
 	}
 	if err == nil && n.Encryption.Encrypts() {
 		err = n.folder.StepUp(format.V9)
@@ -298,6 +320,26 @@ func (n *Node) takeFolder(ctx context.Context) error {
 		return errors.Join(err, n.unlock())
 	}
 	return nil
+}
+
+// logFolders describes the node's folders to the package logfolder. The parameter is the snapshot that is being restored, or nil.
+func (n *Node) logFolders(r *nodeRestore) logfolder.Folders {
+	o := &n.opts
+	f := logfolder.Folders{FS: o.FS, Stored: n.disks.plain, Data: o.Dir, Log: o.Storage.CommitLogDir, Restoring: r != nil && r.replaces()}
+	if o.Encryption != nil {
+		f.Stored = o.Encryption.FS
+	}
+	return f
+}
+
+// takeLog ties the commit log to this start.
+func (n *Node) takeLog(ctx context.Context, r *nodeRestore) error {
+	defer n.disks.lendReserve()()
+	moved, err := n.logFolders(r).Take(n.opts.Log)
+	if err == nil && moved && mayBeEncrypted(&n.opts) { // the first check has not seen these files
+		return n.Encryption.Check(ctx)
+	}
+	return err
 }
 
 // removeUnfinishedSaves deletes the files that were about to replace one of the node's own when it crashed. They have the suffix ".new",
@@ -336,6 +378,9 @@ func (n *Node) inspectFolder(ctx context.Context) (*nodeRestore, error) {
 	restored, err := findNodeRestore(o.FS, o.Dir)
 	if err == nil {
 		err = o.inspect(restored)
+	}
+	if err == nil {
+		err = n.logFolders(restored).Check()
 	}
 	if err == nil && encrypted {
 		err = n.Encryption.Check(ctx)

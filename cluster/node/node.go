@@ -147,8 +147,8 @@ const DefaultTokensForRF = 3
 const (
 	// metadataName is the name of the metadata log in the node's folder. The log holds the node's identity and the cluster's metadata.
 	metadataName = "metadata.log"
-	// lockName is the file that keeps a second process out of the folder.
-	lockName = "node.lock"
+	// LockName is the file that keeps a second process out of the folder.
+	LockName = "node.lock"
 )
 
 // Close makes what was written durable and closes the node. No other call may be in flight or follow.

@@ -28,7 +28,7 @@ func OpenMetadataLog(fsys vfs.FS, dir string) (*MetadataLog, error) {
 	if _, err := format.ReadMark(fsys, dir); err != nil {
 		return nil, err
 	}
-	lock, err := fsys.Lock(path.Join(dir, lockName))
+	lock, err := fsys.Lock(path.Join(dir, LockName))
 	if err != nil {
 		return nil, fmt.Errorf("the node in %s is running, or another tool has its folder open: %w", dir, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/logfolder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/offline"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -43,7 +44,7 @@ func IsNodeFolder(fsys vfs.FS, dir string) bool { return exists(fsys, path.Join(
 // its commit log, its hints or more SSTables. The node cannot start until Close.
 func ReadStoppedNode(fsys vfs.FS, dir string, others []string) (*StoppedNode, error) {
 	n := &StoppedNode{}
-	if name := path.Join(dir, lockName); exists(fsys, name) {
+	if name := path.Join(dir, LockName); exists(fsys, name) {
 		// Any other error is ignored, because a disk that is mounted read-only cannot be locked.
 		if lock, err := fsys.Lock(name); err == nil {
 			n.lock = lock
@@ -114,7 +115,12 @@ func directoriesOf(fsys vfs.FS, host schema.UUID, dir string, given []string) (o
 	listed, err := disks.Listed(fsys, dir)
 	for i, other := range slices.Concat(given, listed, []string{path.Join(dir, "../commitlog"), path.Join(dir, "../hints")}) {
 		mark, _ := format.ReadMark(fsys, other) // without a readable mark, the owner is unknown
-		switch owned := mark != nil && mark.Node == host.String(); {
+		owned := mark != nil && mark.Node == host.String()
+		if names, _ := fsys.List(other); mark == nil && i < len(given) { // a folder that cannot be listed is refused
+			// Only a log that a setting has named has such a mark.
+			owned = slices.ContainsFunc(names, logfolder.IsLogFile) && !logfolder.IsForeign(fsys, dir, other)
+		}
+		switch {
 		case !owned && i < len(given):
 			return nil, fmt.Errorf("%s is not a directory of the node in %s: load one node at a time", other, dir)
 		case owned && !slices.ContainsFunc(own, func(known string) bool { return vfs.Same(fsys, known, other) }):
@@ -129,11 +135,15 @@ func (n *StoppedNode) readLog(fsys vfs.FS, dir string, others []string, last *ma
 	// The setting commitlog_directory may name any subfolder of the data folder. A log that a restore has replaced does not count.
 	names, err := fsys.List(dir)
 	n.note(err)
-	places := append(slices.Clone(others), path.Join(dir, "commitlog"))
+	places := append(slices.Clone(others), path.Join(dir, logfolder.Name))
 	for _, name := range names {
 		if info, err := fsys.Stat(path.Join(dir, name)); err == nil && info.Dir && !isFresh(name) && !strings.Contains(name, ".replaced") {
 			places = append(places, path.Join(dir, name))
 		}
+	}
+	places = slices.DeleteFunc(places, func(place string) bool { return logfolder.IsForeign(fsys, dir, place) })
+	if own := logfolder.Find(fsys, dir); own != "" {
+		places = slices.Insert(places, 0, own)
 	}
 	for _, place := range places {
 		found, err := n.ReadLog(place)

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 )
 
 // backgroundWait is how long --background waits for a node that has to copy data or to wait for other nodes.
@@ -47,7 +49,7 @@ func startInBackground(logDir string, stderr io.Writer) error {
 		Path: self, Args: append(slices.Clone(os.Args), "--background=false", "-f"), Stdout: out, Stderr: out, SysProcAttr: ownSession(),
 		Env: append(os.Environ(), "NOTIFY_SOCKET="+socket.LocalAddr().String()),
 	}
-	if err := node.Start(); err != nil {
+	if err := image.AsRoot(node.Start); err != nil { // the new process hands the volumes over itself
 		return err
 	}
 	ended, ready := make(chan error, 1), make(chan struct{})

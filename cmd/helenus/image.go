@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"os/exec"
 	"os/signal"
 	"runtime/pprof"
 	"slices"
@@ -20,19 +19,6 @@ import (
 
 // entryFlag is the flag that tells `helenus cassandra` that it runs the node of a container image.
 const entryFlag = "as-entry-point"
-
-// entrypoint runs a container's command, if the entry point is a link to this program. It starts a node if the command is empty, begins
-// with a flag, or is "cassandra".
-func entrypoint(args []string) int {
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
-		args = append([]string{"cassandra", "-f"}, args...)
-	}
-	if args[0] != "cassandra" {
-		return replaceProcess(args[0], args)
-	}
-	_ = os.Setenv(image.EntryVariable, "yes") // fails only for an invalid name
-	return cassandra(args[1:])
-}
 
 // cassandra runs the program of that name. In a container image, it first gives the node the image's defaults.
 func cassandra(args []string) int {
@@ -92,14 +78,4 @@ func containerAdvice(args []string, err error) string {
 			"owner's uid", os.Getuid(), os.Getgid())
 	}
 	return ""
-}
-
-// replaceProcess runs another program in place of this one. It returns an exit code if that fails.
-func replaceProcess(name string, args []string) int {
-	path, err := exec.LookPath(name)
-	if err == nil {
-		err = syscall.Exec(path, args, os.Environ())
-	}
-	fmt.Fprintf(os.Stderr, "helenus: %v\n", err)
-	return 127
 }

@@ -139,7 +139,7 @@ var allowedImports = map[string]string{
 		"cluster/requests/transaction/transactionpart cluster/ring cluster/tables/atrest cluster/tables/rewind cluster/tables/tableevents " +
 		"cluster/tables/tableevents/peerevents cluster/tables/tableops cluster/tables/truncation cluster/tables/viewbuild " +
 		"cluster/topology/membership cluster/topology/mover cluster/topology/stream cql cql/schema cql/token planner/exec storage " +
-		"storage/archive storage/compaction storage/crypt storage/disks storage/folder storage/format storage/manifest storage/notice " +
+		"storage/archive storage/compaction storage/crypt storage/disks storage/folder storage/format storage/logfolder storage/manifest storage/notice " +
 		"storage/offline storage/request storage/reserve storage/row storage/smallfile storage/snapshot storage/sstable storage/stall " +
 		"storage/vfs",
 
@@ -259,7 +259,8 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/startpages":    "",
 	"cmd/helenus/internal/testserver": "cluster/instance cluster/instance/config cluster/instance/localring cluster/instance/testdb " +
 		"cluster/instance/testdb/cqlfiles cmd/helenus/internal/cqlsh cql cql/intercept storage/vfs",
-	"cmd/helenus/internal/volume": "cluster/instance/config cluster/migration/foreign cluster/node storage/smallfile storage/vfs",
+	"cmd/helenus/internal/volume": "cluster/instance/config cluster/migration/foreign cluster/node storage/logfolder " +
+		"storage/manifest storage/smallfile storage/vfs",
 	"cmd/helenus/loader": "cluster/node cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row " +
 		"storage/sstable storage/vfs",
 	"cmd/helenus/nodetool": "cluster/admin cql cql/audit cql/certs cql/guardrail cql/types internal/progressbar internal/textfile",
@@ -376,6 +377,7 @@ var allowedImports = map[string]string{
 	"storage/internal/slab":         "storage/internal/prefetch",
 	"storage/internal/tabletest": "cql/schema cql/token cql/types storage/folder storage/internal/background storage/manifest " +
 		"storage/request storage/row storage/table storage/vfs",
+	"storage/logfolder": "storage/archive storage/commitlog storage/manifest storage/offline storage/smallfile storage/vfs",
 	"storage/manifest": "cql/schema storage/commitlog storage/compaction storage/format storage/row storage/smallfile storage/sstable " +
 		"storage/vfs",
 	"storage/merge":  "cql/schema cql/token storage/row",

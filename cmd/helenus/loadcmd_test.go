@@ -91,10 +91,15 @@ func TestLoadNodeFolder(t *testing.T) {
 	fails(t, "is running", args...)
 	from.servedNode.cmd.Process.Kill()
 	from.servedNode.cmd.Wait()
+	must(t, os.Rename(from.path("log"), from.path("moved")))
 	fails(t, "not complete", args...)
-	succeed(t, append(args, from.path("log"))...)
+	succeed(t, append(args, from.path("moved"))...)
 	if rows := to.rows("SELECT k FROM ks.t"); len(rows) != 1 {
 		t.Errorf("the cluster has %d rows", len(rows))
+	}
+	must(t, os.Rename(from.path("moved"), from.path("log")))
+	if out := succeed(t, args...); !strings.Contains(out, "1 rows") {
+		t.Errorf("the log is not found in its own place:\n%s", out)
 	}
 }
 

@@ -2,16 +2,13 @@ package main
 
 import "strings"
 
-// calledAs chooses what to run by the name under which the program was called. Links to the program can thus replace Cassandra's programs
-// and the entry point of its container image.
+// calledAs chooses what to run by the name under which the program was called. Links to the program can thus replace Cassandra's programs.
 func calledAs(name string, args []string) int {
 	switch name = strings.TrimSuffix(name, ".exe"); name {
 	case "cassandra":
 		return cassandra(args)
 	case "nodetool", "cqlsh":
 		return run(append([]string{name}, args...))
-	case "docker-entrypoint.sh", "entrypoint.sh", "run.sh": // the last two are Bitnami's
-		return entrypoint(args)
 	case "curl":
 		return curl(args)
 	case "ready-probe.sh":

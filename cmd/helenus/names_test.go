@@ -44,8 +44,6 @@ func TestNames(t *testing.T) {
 		{"cassandra", "-f -Dcassandra.write_survey=true", exitUsage, "-Dcassandra.write_survey=true is not supported"},
 		{"cassandra", "-f -Dcassandra.settings.commitlog_sync=never", exitConfig, "-Dcassandra.settings.commitlog_sync"},
 		{"cassandra", "-f -Dcassandra.config=file:///nowhere/c.yaml", exitConfig, "/nowhere/c.yaml"},
-		{"docker-entrypoint.sh", "nodetool help", 0, "usage: nodetool"},
-		{"docker-entrypoint.sh", "bash", 127, "bash"},
 	} {
 		cmd := command(t)
 		args, env := named(t, v.name, strings.Fields(v.args)...)

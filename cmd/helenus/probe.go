@@ -6,6 +6,8 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/exec"
+	"syscall"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -100,4 +102,14 @@ func netcat(args []string) int {
 	}
 	_ = c.Close() // nothing was sent
 	return 0
+}
+
+// replaceProcess runs another program in place of this one. It returns an exit code if that fails.
+func replaceProcess(name string, args []string) int {
+	path, err := exec.LookPath(name)
+	if err == nil {
+		err = syscall.Exec(path, args, os.Environ())
+	}
+	fmt.Fprintf(os.Stderr, "helenus: %v\n", err)
+	return 127
 }

@@ -63,7 +63,8 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	traits := f.image.Traits()
 	o.Boot, o.Records, o.Library = firststart.Boot(), f.image != "", traits.InitLibrary
 	o.DefaultRole = traits.HasModel && !f.NoDefaultRole && cfg.Authenticator == "AllowAllAuthenticator"
-	if err := f.image.PrepareFolder(cfg, &f.Options, log); err != nil {
+	opened, err := f.image.PrepareFolder(cfg, &f.Options, log)
+	if err != nil {
 		return fmt.Errorf("data folder: %w", err)
 	}
 	start, err := firststart.Prepare(o)
@@ -87,6 +88,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 			log.Error("Closing the node", slog.String("error", err.Error()))
 		}
 	}()
+	opened()
 	running, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	go func() {

@@ -22,6 +22,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/protections"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/management"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/volume"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -113,6 +114,9 @@ func nodeCommand(f *startFlags) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
 		defer stop()
+		if err := handOver(ctx, cmd, f); err != nil {
+			return err
+		}
 		log, end := openLog(logOutput(f.image), f.logDir)
 		defer func() { end(err) }()
 		cfg, err := finalConfig(cmd, f, log)
@@ -138,6 +142,18 @@ func nodeCommand(f *startFlags) *cobra.Command {
 		return serve(ctx, cfg, f, log)
 	}
 	return cmd
+}
+
+// handOver gives the volumes of a container to the node's user, unless the node would refuse to start.
+func handOver(ctx context.Context, cmd *cobra.Command, f *startFlags) error {
+	var cfg *config.Config
+	err := f.image.HandOver(func() (err error) {
+		if cfg, err = finalConfig(cmd, f, slog.New(slog.DiscardHandler)); err != nil {
+			return err
+		}
+		return instance.Inspect(ctx, cfg, &f.Options)
+	}, slog.New(instance.NewLogHandler(logOutput(f.image))))
+	return volume.AdviseImport(err, cfg)
 }
 
 // openLog returns a logger that writes to out. Unless dir is "", the logger also writes to system.log in that folder. The returned
@@ -261,7 +277,7 @@ func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slo
 			}
 		}
 	}
-	folder, err := container.FindData(f.Memory)
+	folder, err := container.FindData(f.Memory, f.rejoin)
 	if err != nil {
 		return nil, err
 	}

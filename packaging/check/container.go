@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -59,7 +60,8 @@ func (e *engine) create(s spec) (string, error) {
 		return "", err
 	}
 	err = put(root, "/etc/hosts", "127.0.0.1 localhost container\n")
-	for path, folder := range s.volumes {
+	for _, path := range slices.Sorted(maps.Keys(s.volumes)) { // a volume may lie in another one
+		folder := s.volumes[path]
 		err = errors.Join(err, put(root, path+"/", ""), command("mount", "--bind", folder, filepath.Join(root, path)))
 	}
 	for path, text := range s.files {

@@ -101,13 +101,9 @@ func (b builder) buildAll(source, prefix string, args []string) (all images, err
 	return all, nil
 }
 
-// checkDockerfile builds the three images, and those of the last release.
+// checkDockerfile builds the three images, and those of earlier releases.
 func checkDockerfile(dir, archive string) error {
 	released, err := load(dir, archive)
-	if err != nil {
-		return err
-	}
-	source, err := cloneEarlier(dir)
 	if err != nil {
 		return err
 	}
@@ -116,31 +112,36 @@ func checkDockerfile(dir, archive string) error {
 	if err != nil {
 		return err
 	}
-	earlier, err := b.buildAll(source, "earlier-", args)
-	if err != nil {
+	c := changes{}
+	for version := range releases {
+		source, err := cloneEarlier(dir, version)
+		if err != nil {
+			return err
+		}
+		if c[version], err = b.buildAll(source, version+"-", args); err != nil {
+			return err
+		}
+	}
+	if c[""], err = b.buildAll("..", "", args); err != nil {
 		return err
 	}
-	now, err := b.buildAll("..", "", args)
-	if err != nil {
-		return err
-	}
-	return errors.Join(now["small"].try("small", []use{{"the same as the release's archive", released.equals}}), b.tryAll(earlier, now))
+	return errors.Join(c[""]["small"].try("small", []use{{"the same as the release's archive", released.equals}}), b.tryAll(c))
 }
 
 // tryAll stages on each image what concerns it.
-func (b builder) tryAll(earlier, now images) (failed error) {
+func (b builder) tryAll(c changes) (failed error) {
+	earlier, now := c["0.3.0"], c[""]
 	noCheck := use{"health_without_entry_point, health_never_unhealthy", hasNoCheck}
 	uses := map[string][]use{
-		"small":     {{"health_never_unhealthy", startsInMinutes}, {"its size", earlier["small"].explainsSize}},
+		"small":     {{"health_never_unhealthy", startsInMinutes}, {"its size", c["0.4.0"]["small"].explainsSize}},
 		"cassandra": append([]use{noCheck, {"the console", console}}, moduleUses...),
 		"bitnami":   {noCheck, {"Bitnami's variables and volume", bitnami}},
 	}
-	c := changes{earlier, now}
 	for _, tag := range tags {
 		setups, err := b.setups(tag)
-		failed = errors.Join(failed, err, now[tag].try(tag, slices.Concat(uses[tag], earlier["small"].volumes(tag), c.cases()[tag], ringCases[tag], setups)))
+		failed = errors.Join(failed, err, now[tag].try(tag, slices.Concat(uses[tag], earlier["small"].volumes(tag), c.cases()[tag], c.logCases()[tag], ringCases[tag], setups)))
 	}
-	return errors.Join(failed, now["small"].try("all", []use{{"two drawn starts on one volume", c.drawPairs}}))
+	return errors.Join(failed, now["small"].try("all", []use{{"two drawn starts on one volume", c.drawPairs}, {"drawn lives of a data folder", c.drawLives}}))
 }
 
 func hasNoCheck(e *engine) error {

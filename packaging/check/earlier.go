@@ -8,19 +8,22 @@ import (
 	"path/filepath"
 )
 
-// This file compares the images with the small image of the last release, whose engine is the receiver of the methods.
+// This file compares the images with the small image of version 0.3.0, whose engine is the receiver of the methods.
 
-// lastRelease is the commit of version 0.3.0.
-const lastRelease = "40fd4248"
+// releases has the commits of the versions whose images have left different volumes.
+var releases = map[string]string{"0.3.0": "40fd4248", "0.4.0": "1e454242"}
 
-// cloneEarlier returns a folder with the source of the last release, whose modules it fetches.
-func cloneEarlier(dir string) (string, error) {
+// versions lists those versions, and "" for the present one.
+var versions = []string{"0.3.0", "0.4.0", ""}
+
+// cloneEarlier returns a folder with the source of a release, whose modules it fetches.
+func cloneEarlier(dir, version string) (string, error) {
 	const script = `set -e
 git clone --quiet --shared --no-checkout .. "$0"
 git -C "$0" checkout --quiet "$1"
 go -C "$0/packaging" list -deps ./roots && go -C "$0" list -deps ./cmd/helenus`
-	source := filepath.Join(dir, "earlier")
-	return source, command(online[0], online[1], "sh", "-c", script, source, lastRelease)
+	source := filepath.Join(dir, version)
+	return source, command(online[0], online[1], "sh", "-c", script, source, releases[version])
 }
 
 // upgrade is a volume that the earlier image has written, and that the named image must open.

@@ -6,7 +6,9 @@ import (
 	"path/filepath"
 )
 
-func (b box) old() box { b.earlier = true; return b }
+func (b box) old() box { b.version = "0.3.0"; return b }
+
+func (b box) of(version string) box { b.version = version; return b }
 
 func (b box) at(path string) box { b.path = path; return b }
 
@@ -24,6 +26,11 @@ func unpackCassandra(v *testVolume) error {
 // putScript writes the file 1.sh into the volume, without the permission to execute it.
 func putScript(text string) func(*testVolume) error {
 	return func(v *testVolume) error { return os.WriteFile(filepath.Join(v.dir, "1.sh"), []byte(text), 0o644) }
+}
+
+// steps returns a use that runs steps with a new volume.
+func (c changes) steps(name string, steps ...func(*testVolume) error) use {
+	return use{name, func(*engine) error { return c.onVolume(steps...) }}
 }
 
 // cases returns the uses of a volume by several containers, by the tag that they concern.
@@ -46,13 +53,10 @@ func (c changes) cases() map[string][]use {
 	identity := func(want string) func(*testVolume) error {
 		return shell(`cql 'SELECT cluster_name, data_center, rack, collection_count(tokens) FROM system.local' | tr -d ' ' | grep -Fx "` + want + `"`)
 	}
-	steps := func(name string, steps ...func(*testVolume) error) use {
-		return use{name, func(*engine) error { return c.onVolume(steps...) }}
-	}
+	steps := c.steps
 	const (
 		snapshot = "nodetool snapshot -t good k\n"
 		copying  = "cat " + home + "/data/k/t-*/snapshots/good/* >/dev/null"
-		restore  = "rm -rf " + home + "/commitlog/*; cd " + home + "/data/k/t-*; find . -maxdepth 1 -type f -delete; cp -p snapshots/good/*-* ."
 		indexed  = "cql 'ALTER TABLE k.t ADD n int; CREATE INDEX ON k.t (n)'\n"
 		lost     = "logged 'had logins at an earlier start'"
 	)
@@ -64,7 +68,6 @@ func (c changes) cases() map[string][]use {
 				shell("not loaded; logged 'data.old holds another database'; test ! -L "+home+"/data/commitlog")),
 			steps("a second node in a folder of its own", small.serve, fill, small.with("HELENUS_DATA_DIR="+home+"/two").serve, shell("not loaded")),
 			steps("a chosen folder above the data", small.serve, fill, small.with("HELENUS_DATA_DIR="+home).serve, hasRows),
-			steps("a commit log whose folder is gone", small.serve, fill, small.offline("rm -r "+home+"/commitlog"), small.serve, shell("loaded")),
 			steps("a copy of the data folder alone", small.serve, fill, small.offline("cd "+home+"; mkdir far; cp -a data far; rm -r data"),
 				small.offline("timeout 60 helenus start --data-dir "+home+"/far/data & until cqlsh -e '"+written+"'; do kill -0 $!; sleep 0.3; done")),
 		},
@@ -79,13 +82,11 @@ func (c changes) cases() map[string][]use {
 				official.with("HELENUS_AUTHENTICATOR=PasswordAuthenticator").serve, shell("not "+lost)),
 			steps("import_advice_is_a_dead_end", unpackCassandra, official.with("CASSANDRA_CLUSTER_NAME=Ann's", "CASSANDRA_NUM_TOKENS=4",
 				"HELENUS_COMMITLOG_DIRECTORY="+home+"/commitlog").serve, imported),
-			steps("restore_replays_hidden_commit_log", official.with("HELENUS_COMMITLOG_SYNC=batch").serve, fill,
-				shell(snapshot+"cql 'DELETE FROM k.t WHERE id = 1'"), official.offline(restore), official.serve, shell("loaded")),
 			steps("the commit log of a mounted data folder", official.at(home+"/data").serve, fill, official.at(home+"/data").serve, hasRows,
 				shell("not logged WARN")),
 			steps("data_closed_to_other_users", official.serve, fill, shell(snapshot),
-				official.as("1000:1000").offline(copying+"; test ! -r "+home+"/data/metadata.log; test ! -r "+home+"/commitlog")),
-			steps("the places and modes of an earlier volume", official.old().serve, official.serve, fill, shell("not logged WARN; test ! -e "+home+
+				official.as("1000:1000").offline(copying+"; test ! -r "+home+"/data/metadata.log; not cat "+home+"/commitlog/*")),
+			steps("the places and modes of an earlier volume", official.old().serve, official.serve, fill, shell("not logged WARN; test -L "+home+
 				"/commitlog; [ -z \"$(find "+home+"/data -perm /044)\" ]; not gives 'SELECT role FROM system_auth.roles' cassandra")),
 			steps("quotes_stay_in_variables", quoted.with(quoted.env[0], `CASSANDRA_ENDPOINT_SNITCH="GossipingPropertyFileSnitch"`).serve,
 				identity("Shopcluster|dc1|rack1|16")),
@@ -94,7 +95,9 @@ func (c changes) cases() map[string][]use {
 		"bitnami": {
 			steps("unreadable_volume_counts_as_empty", small.old().serve, fill, bitnami.at(home).serve, hasRows),
 			steps("moved_volume_gets_second_database", official.serve, fill, bitnami.as("0").serve, hasRows),
-			steps("bitnami_leaves_mounted_volume_unused", bitnami.at(home).serve, shell("logged 'the volume at "+home+" is unused'")),
+			steps("bitnami_leaves_mounted_volume_unused", bitnami.at(home).serve, fill, bitnami.at(home).serve, hasRows),
+			steps("a volume with other files", bitnami.at(home).offline("touch "+home+"/notes"), bitnami.at(home).serve,
+				shell("logged 'the volume at "+home+" is unused'")),
 			steps("import_advice_is_a_dead_end", unpackCassandra, bitnami.at("/bitnami/cassandra/data").serve, imported),
 			steps("chart_variables_beat_mounted_files", mounted.serve, mounted.serve, identity("Shop|north|left|4"),
 				shell("for v in CLUSTER_NAME NUM_TOKENS ENDPOINT_SNITCH DATACENTER RACK; do logged \"$v has no effect, because\"; done")),

@@ -24,12 +24,12 @@ const (
 	archiveWithin = 10 * time.Second
 )
 
-// archivedName is the name of a journal in the commit log's folder. The journal's last record is the id of the last archived segment.
-const archivedName = "archived.journal"
+// JournalName is the name of a journal in the commit log's folder. The journal's last record is the id of the last archived segment.
+const JournalName = "archived.journal"
 
 // archived reads the id of the last archived segment. If the journal is unreadable, all segments are archived again.
 func (a *Archiver) archived() (id uint64) {
-	journal, records, err := commitlog.OpenJournal(a.opts.FS, path.Join(a.opts.Dir, archivedName))
+	journal, records, err := commitlog.OpenJournal(a.opts.FS, path.Join(a.opts.Dir, JournalName))
 	a.bg.Report(err, "list of archived segments")
 	if journal != nil {
 		_ = journal.Close() // only read, so nothing can be lost
@@ -185,7 +185,7 @@ func (a *Archiver) cut() error {
 
 // noteArchived durably records that all segments up to id are archived.
 func (a *Archiver) noteArchived(id uint64) error {
-	journal, err := commitlog.ReplaceJournal(a.opts.FS, path.Join(a.opts.Dir, archivedName), format.V1, [][]byte{binary.LittleEndian.AppendUint64(nil, id)})
+	journal, err := commitlog.ReplaceJournal(a.opts.FS, path.Join(a.opts.Dir, JournalName), format.V1, [][]byte{binary.LittleEndian.AppendUint64(nil, id)})
 	if err != nil {
 		return err
 	}

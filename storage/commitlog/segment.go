@@ -62,6 +62,12 @@ func align(n int) int { return (n + alignment - 1) &^ (alignment - 1) }
 
 func segmentName(id uint64) string { return fmt.Sprintf("commitlog-%016x.log", id) }
 
+// IsSegment reports whether a file of this name is a segment.
+func IsSegment(name string) bool {
+	_, ok := parseSegmentName(name)
+	return ok
+}
+
 // parseSegmentName returns the segment id in a file name.
 func parseSegmentName(name string) (id uint64, ok bool) {
 	hex, ok := strings.CutPrefix(name, "commitlog-")

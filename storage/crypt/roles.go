@@ -27,8 +27,11 @@ const (
 
 // These lists hold the patterns of the names that have a role, as in path.Match.
 var (
-	alwaysPlain = []string{"helenus.format", "helenus.home", "data.directories", "room.reserve", "node.lock", "init.pending", "init.progress", "last.backup", "protections"}
-	working     = []string{
+	alwaysPlain = []string{
+		"helenus.format", "helenus.home", "data.directories", "room.reserve", "node.lock", "init.pending", "init.progress", "last.backup", "protections",
+		"commitlog.place",
+	}
+	working = []string{
 		"commitlog-*.log", "*.journal", "metadata.log", "*.hints", "changes-*.log", "*.journal.size", "keys.cache", "rows.cache", "node.life", "node.clock",
 		"longest-ttl.json", "arrivals.json", "counter-ids.json", "lost-rows.*", "origin.login", "restore.pending", "snapshot-*.pending",
 	}

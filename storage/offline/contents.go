@@ -69,6 +69,22 @@ func (c *Contents) ReadLog(dir string) (found bool, err error) {
 	return true, err
 }
 
+// OutrunsManifest reports whether the commit log in dir may have records that are later than all that the manifest of a data folder knows.
+func OutrunsManifest(fsys vfs.FS, root, dir string) bool {
+	m, err := manifest.Read(fsys, path.Join(root, manifest.Name))
+	if err != nil {
+		return true
+	}
+	reached, released := m.Log()
+	log := commitlog.Open(untouched{fsys}, dir, commitlog.Options{MinSequence: reached, Released: released})
+	later := false
+	_, err = log.ReplayInto(func(size int) []byte { return make([]byte, size) }, func(r commitlog.Record) error {
+		later = r.Sequence > reached
+		return nil
+	})
+	return later || err != nil
+}
+
 // Add adds a record of encoded mutations to the unflushed writes. It skips the tables that the callback refuses or the schema lacks.
 func (c *Contents) Add(record []byte, wanted func(table schema.UUID) bool) error {
 	return request.SplitMutations(record, func(_, _ int, _ uint64, one []byte) error {

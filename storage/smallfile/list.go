@@ -1,6 +1,10 @@
 package smallfile
 
-import "math"
+import (
+	"math"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
 
 // The small files of a node. Released versions have written them, so no name may change, and no limit may shrink.
 var (
@@ -69,6 +73,16 @@ var (
 		Name: "helenus.home", Limit: 64 << 10, seal: unsealed, policy: forget,
 		effect: "The node writes the file again.",
 	}
+	// LogPlace says where the commit log is, and names the start that has last written it.
+	LogPlace = File{
+		Name: "commitlog.place", Limit: 64 << 10, seal: alwaysSealed, policy: forget,
+		effect: "One start cannot check that the commit log is the node's own, or find it in another folder.",
+	}
+	// LogMark lies in the folder of the commit log, and names the same start as LogPlace.
+	LogMark = File{
+		Name: vfs.LogMarkName, Limit: 64 << 10, seal: alwaysSealed, policy: forget,
+		effect: "One start cannot check that the commit log is the node's own, or find it in another folder.",
+	}
 	// LastBackup has the time of the last complete backup, and the names of the keys of backups.
 	LastBackup = File{
 		Name: "last.backup", Limit: 64 << 10, policy: forget,
@@ -101,5 +115,5 @@ var (
 var All = []File{
 	Format, Directories, RestoreMark, Protections, PlainPermit,
 	LostRows, Life, LongestTTLs, SnapshotManifest,
-	Arrivals, CounterIDs, Clock, Home, LastBackup, LastSettings, OriginLogin, PendingSnapshot, WaitingSize,
+	Arrivals, CounterIDs, Clock, Home, LogPlace, LogMark, LastBackup, LastSettings, OriginLogin, PendingSnapshot, WaitingSize,
 }

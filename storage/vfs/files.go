@@ -19,10 +19,14 @@ var clutter = []string{
 // RewriteName is the name of a file that is about to replace another file of its folder, with the same content under another key.
 const RewriteName = ".helenus-rewrite"
 
-// IsClutter reports whether a name belongs to a file that version control, desktops, file servers, Probe or a rewrite may leave in any
-// folder. Such a file does not show that the folder is in use, and is left alone.
+// LogMarkName is the name of a hidden file that stays when an operator empties the folder of a commit log.
+const LogMarkName = ".helenus-log"
+
+// IsClutter reports whether a name belongs to a file that version control, desktops, file servers, Probe, a rewrite or an emptied log may
+// leave in any folder. Such a file does not show that the folder is in use, and is left alone.
 func IsClutter(name string) bool {
-	return name == RewriteName || slices.Contains(clutter, name) || strings.HasPrefix(name, "._") || strings.HasPrefix(name, ".Trash") || strings.HasPrefix(name, probeName)
+	return name == RewriteName || slices.Contains(clutter, name) || strings.HasPrefix(name, "._") || strings.HasPrefix(name, ".Trash") ||
+		strings.HasPrefix(name, probeName) || strings.HasPrefix(name, LogMarkName)
 }
 
 // WriteFile writes and syncs a file, but not its folder.

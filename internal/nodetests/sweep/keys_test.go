@@ -49,7 +49,7 @@ func rekeySteps() []step {
 
 // These kinds of files stay plain, and these are always empty.
 var (
-	plainKinds = []string{"format", "directories", "home", "last-backup", "protections"}
+	plainKinds = []string{"format", "directories", "home", "log-place", "log-mark", "last-backup", "protections"}
 	emptyKinds = []string{"lock", "reserve", "heartbeat", "repairs-paused", "staging-mark", "receipt", "reencrypt-mark", "away-mark", "stand-in-label"}
 )
 

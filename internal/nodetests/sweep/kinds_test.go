@@ -86,6 +86,8 @@ var kinds = withSmallFiles([]kind{
 	{name: "last-backup", pattern: smallfile.LastBackup.Name, beyond: "only helenus backup has it written; TestRecord in cluster/instance/lastbackup damages it"},
 	{name: "history", pattern: "history-*.journal", spared: "its loss is not announced; TestDamage in cluster/admin/history damages it"},
 	{name: "home", pattern: smallfile.Home.Name, scene: folders},
+	{name: "log-place", pattern: smallfile.LogPlace.Name, scene: folders},
+	{name: "log-mark", pattern: smallfile.LogMark.Name, scene: folders},
 })
 
 // withSmallFiles adds a kind for each small file that the list does not describe. So a new small file is swept as soon as it is declared.

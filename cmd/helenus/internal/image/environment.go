@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/firststart"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -30,7 +29,8 @@ const (
 	entryMark = "/tmp/helenus-entry-point.mark"
 )
 
-// Enter sets the variables, links the settings and chooses the user with which the node of an image runs.
+// Enter sets the variables, links the settings and chooses the user with which the node of an image runs. The start must then
+// call HandOver.
 func (k Kind) Enter(log *slog.Logger) (err error) {
 	t := k.Traits()
 	for name, value := range k.Environment("/", log) {
@@ -45,11 +45,7 @@ func (k Kind) Enter(log *slog.Logger) (err error) {
 	if t.HasModel && t.setsAddresses("/") {
 		_ = os.WriteFile(entryMark, nil, 0o644) // the container may be read-only
 	}
-	folders := append(slices.Clone(t.owned), CassandraHome)
-	if t.ObeysBitnami {
-		folders = append(folders, os.Getenv(Prefix+"DATA_DIR"), os.Getenv(Prefix+"COMMITLOG_DIR"))
-	}
-	return becomeUser(t.user, slices.DeleteFunc(folders, func(dir string) bool { return dir == "" }), log)
+	return becomeUser(t.user, t.owned, log)
 }
 
 // Environment returns the environment variables that an image sets for its node. A variable that the user has set to "" gets no default,

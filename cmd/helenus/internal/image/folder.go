@@ -3,6 +3,7 @@ package image
 import (
 	"log/slog"
 	"os"
+	"path"
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
@@ -18,8 +19,9 @@ type Folder struct {
 	saved   node.Identity
 }
 
-// FindData sets the data folder of an image's node, once all sources of settings are applied.
-func (v *Variables) FindData(inMemory bool) (Folder, error) {
+// FindData sets the data folder of an image's node, once all sources of settings are applied. Unless the node must keep all its files
+// together, a volume at Cassandra's place for the commit log counts as a setting.
+func (v *Variables) FindData(inMemory, together bool) (Folder, error) {
 	if v.kind == "" || inMemory {
 		return Folder{founder: v.kind}, nil
 	}
@@ -35,18 +37,24 @@ func (v *Variables) FindData(inMemory bool) (Folder, error) {
 		return Folder{}, err
 	}
 	v.cfg.DataDir, v.warnings = dir, append(v.warnings, warnings...)
+	if volume.IsLink(v.cfg.CommitlogDir, path.Clean(dir)) {
+		v.cfg.CommitlogDir = ""
+	} else if v.cfg.CommitlogDir == "" && !together {
+		v.cfg.CommitlogDir = volume.ChosenLog(path.Clean(dir))
+	}
 	return Folder{Kind(volume.Founder(dir, string(v.kind))), node.SavedIdentity(vfs.OS{}, dir)}, nil
 }
 
-// PrepareFolder makes the data folder ready for the start of a node, and adds to o what the folder needs.
-func (k Kind) PrepareFolder(cfg *config.Config, o *instance.Options, log *slog.Logger) error {
-	if o.Memory {
-		return nil
+// PrepareFolder makes the data folder ready for the start of a node, and adds to o what the folder needs. The caller calls the result once
+// the node has opened the folder.
+func (k Kind) PrepareFolder(cfg *config.Config, o *instance.Options, log *slog.Logger) (opened func(), err error) {
+	if o.Memory || k == "" {
+		return func() {}, nil
 	}
-	dir := vfs.Slashed(cfg.DataDir)
+	dir := path.Clean(vfs.Slashed(cfg.DataDir))
 	s := volume.Start{
-		Dir: dir, Image: string(k), Shared: k != "" && Kind(volume.Founder(dir, string(k))).Traits().sharesFiles,
-		MovesLog: cfg.CommitlogDir == "", Logins: cfg.Authenticator != "AllowAllAuthenticator", Log: log,
+		Dir: dir, Image: string(k), Shared: Kind(volume.Founder(dir, string(k))).Traits().sharesFiles,
+		LogInside: cfg.CommitlogDir == "", Logins: cfg.Authenticator != "AllowAllAuthenticator", Log: log,
 	}
 	if s.Shared {
 		o.Disk = func(fsys vfs.FS) vfs.FS { return volume.Share(fsys, append([]string{dir}, cfg.MoreDataDirs...)...) }

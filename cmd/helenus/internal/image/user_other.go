@@ -1,8 +1,15 @@
-//go:build !unix
+//go:build !linux
 
 package image
 
 import "log/slog"
 
-// becomeUser does nothing on this platform. It is needed only in the container image, which runs on Linux.
+// The functions in this file are needed only in the container images, which run on Linux.
+
 func becomeUser(string, []string, *slog.Logger) error { return nil }
+
+// AsRoot calls f.
+func AsRoot(f func() error) error { return f() }
+
+// HandOver does nothing.
+func (Kind) HandOver(func() error, *slog.Logger) error { return nil }

@@ -49,6 +49,9 @@ func Find(s Search) (dir string, warnings []string, err error) {
 		}
 		if dir != path.Clean(s.Dir) {
 			warnings = append(warnings, fmt.Sprintf("The node uses the database in %s, because %s has none", dir, s.Dir))
+		} else if idle := readMounts().unusedBeside(dir); isVacant(dir) && isEmptyVolume(idle) && mayWrite(idle) {
+			dir = usualIn(idle)
+			warnings = append(warnings, fmt.Sprintf("The node keeps its data in %s, because %s lies on no volume that outlasts the container", dir, s.Dir))
 		}
 	}
 	for _, other := range slices.Concat(found.nodes, found.aside) {
@@ -66,7 +69,34 @@ func Find(s Search) (dir string, warnings []string, err error) {
 		warnings = append(warnings, fmt.Sprintf("The data in %s will end with this container, while the volume at %s is unused. Mount it at %s",
 			dir, idle, path.Dir(dir)))
 	}
-	return dir, warnings, nil
+	return dir, warnings, checkLink(path.Clean(dir))
+}
+
+// usualIn returns the data folder for a volume at one of mountPaths.
+func usualIn(volume string) string {
+	return usual[slices.IndexFunc(usual, func(dir string) bool { return strings.HasPrefix(dir+"/", volume+"/") })]
+}
+
+// isEmptyVolume reports whether a volume at one of mountPaths has at most what an interrupted first start leaves. The path may be "".
+func isEmptyVolume(volume string) bool {
+	if volume == "" {
+		return false
+	}
+	data := usualIn(volume)
+	for dir := data; dir != volume; dir = path.Dir(dir) {
+		names, err := vfs.OS{}.List(path.Dir(dir))
+		isOther := func(name string) bool { return name != path.Base(dir) && name != "lost+found" && !vfs.IsClutter(name) }
+		if err != nil && !errors.Is(err, fs.ErrNotExist) || slices.ContainsFunc(names, isOther) {
+			return false
+		}
+	}
+	return isVacant(data)
+}
+
+// Empty returns the empty volumes that are mounted where one of the images keeps its data.
+func Empty() []string {
+	m := readMounts()
+	return slices.DeleteFunc(slices.Clone(mountPaths), func(volume string) bool { return !m[volume] || !isEmptyVolume(volume) })
 }
 
 // findings lists what lies in the volumes of a container. Each list has absolute paths.
@@ -138,14 +168,13 @@ func (f findings) choose(own string) (string, error) {
 		own, strings.Join(nodes, " and "), nodes[0])
 }
 
-// mayRun reports whether this process may use the files of the node in dir, whose commit log can lie beside that folder.
+// mayRun reports whether this process may use the files of the node in dir, whose commit log can be a link to another folder.
 func mayRun(dir string) bool {
 	file, err := os.OpenFile(path.Join(dir, "metadata.log"), os.O_RDWR, 0)
 	if err == nil {
 		_ = file.Close() // nothing was written
 	}
-	log := path.Join(dir, logName)
-	return !errors.Is(err, fs.ErrPermission) && (!isLogLink(log) || closedAbove(log) == "")
+	return !errors.Is(err, fs.ErrPermission) && closedAbove(path.Join(dir, logName)) == ""
 }
 
 // refuseClosed returns the error for folders that belong to another user.
@@ -156,13 +185,13 @@ func refuseClosed(own string, closed ...string) error {
 			all = append(all, log)
 		}
 	}
-	text := fmt.Sprintf("%s may hold a database, but belongs to another user. The node runs with uid %d and gid %d. Run this once in a container "+
-		"with the same volumes and --user root, and start the node again:\n  chown -R %[2]d:%[3]d %[4]s", closed[0], os.Getuid(), os.Getgid(),
-		strings.Join(all, " "))
+	instead := ""
 	if !vfs.Contains(vfs.OS{}, closed[0], own) {
-		text += "\nTo begin a new database instead, set HELENUS_DATA_DIR=" + own
+		instead = "\nTo begin a new database instead, set HELENUS_DATA_DIR=" + own
 	}
-	return errors.New(text)
+	return fmt.Errorf("%s may hold a database, but belongs to another user: %w. The node runs with uid %d and gid %d. Run this once in a container "+
+		"with the same volumes and --user root, and start the node again:\n  chown -R %[3]d:%[4]d %[5]s%s", closed[0], fs.ErrPermission, os.Getuid(),
+		os.Getgid(), strings.Join(all, " "), instead)
 }
 
 // closedAbove returns the highest folder on the way to dir that keeps this process from looking into dir, or "".
