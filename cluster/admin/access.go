@@ -12,6 +12,7 @@ var (
 	ReloadCIDRGroupsCacheVerb             = declare[Nothing, Nothing]("reloadcidrgroupscache", logged)
 	GetAuthCacheConfigVerb                = declare[AuthCache, AuthCache]("getauthcacheconfig", 0)
 	SetAuthCacheConfigVerb                = declare[AuthCache, Nothing]("setauthcacheconfig", logged)
+	KeepSuperusersVerb                    = declare[Nothing, Roles]("keepsuperusers", logged)
 	InvalidateRolesCacheVerb              = declare[Roles, Nothing]("invalidaterolescache", logged)
 	InvalidateCredentialsCacheVerb        = declare[Roles, Nothing]("invalidatecredentialscache", logged)
 	InvalidateNetworkPermissionsCacheVerb = declare[Roles, Nothing]("invalidatenetworkpermissionscache", logged)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"runtime"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/planner/session"
@@ -51,6 +53,7 @@ func startLogins(
 		if err != nil {
 			return err
 		}
+		tasks.Go(func() { roles.WarnOfUnusedPassword(ctx) })
 		if !done {
 			native.log.Info("The default role can't be checked yet: other nodes that hold the roles do not answer")
 			tasks.Go(func() { ensureLater(ctx, roles, native.log) })
@@ -81,6 +84,11 @@ func (l *logins) Login(c *server.Conn, token []byte) (user string, err error) {
 		l.log.Warn("A login has failed", slog.Any("client", c.RemoteAddr()), slog.Any("reason", err))
 	}
 	l.sessions.AuditLogin(c, user, err)
+	// The drivers for Python and C++ take any error at this step for final, and never call the node again. After a closed connection they do.
+	// Helenus's own tools get the error, because a person reads it.
+	if driver := c.Options()[wire.OptionDriverName]; auth.IsUnchecked(err) && driver != "" && !strings.HasPrefix(driver, "Helenus") {
+		c.Close()
+	}
 	return user, err
 }
 

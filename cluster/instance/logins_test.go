@@ -1,12 +1,14 @@
 package instance_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/localring"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/internal/harness"
 )
@@ -147,4 +149,35 @@ func TestFirstRoleAfterDefaultAccount(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestLoginWithoutRoles logs in while the role's only replica is down. A driver must not get an error, which it would take for final.
+func TestLoginWithoutRoles(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 2, withLogins+"credentials_validity: 0ms\n")
+		s.Login("cassandra")
+		login := func(node int, driver, password string) error {
+			_, err := s.Dial(node, client.Options{User: "cassandra", Password: password, Driver: driver})
+			return err
+		}
+		contains(t, login(0, "Python", "wrong"), "and/or password are incorrect")
+		unchecked := 0
+		for up := range 2 {
+			check(t, s.Nodes[1-up].Kill())
+			if err := login(up, "", "cassandra"); err != nil {
+				unchecked++
+				contains(t, err, "Unable to perform authentication")
+				err = login(up, "Python", "cassandra")
+				if _, answered := errors.AsType[*cql.Error](err); answered || err == nil {
+					t.Errorf("a driver gets %v, want a closed connection", err)
+				}
+			}
+			check(t, s.Nodes[1-up].Start(t.Context()))
+			harness.AwaitSuccess(t, func() error { return login(up, "Python", "cassandra") })
+		}
+		if unchecked == 0 {
+			t.Error("each node can read the role alone")
+		}
+	})
 }

@@ -108,7 +108,7 @@ func (f *clusterFlags) connect(ctx context.Context, cmd *cobra.Command) (c *back
 
 // readAccess reads the token or password, and the certificates.
 func (f *clusterFlags) readAccess() error {
-	if err := f.access.ReadFiles(f.tokenFile, f.ca); err != nil {
+	if err := f.access.ReadFiles(cmp.Or(f.tokenFile, f.access.OwnTokenFile(f.hosts...)), f.ca); err != nil {
 		return err
 	}
 	if f.access.User != "" {
@@ -277,8 +277,8 @@ func restoreCommand() *cobra.Command {
 	})
 	cmd.Long = cmd.Short + ". All nodes must be up.\n" +
 		"Missing keyspaces and tables are created. A table that exists must be empty, unless --merge is given. Roles and permissions\n" +
-		"are merged with those of the cluster. Keep clients from writing to the restored tables until the end. After a failure,\n" +
-		"run the same command to continue." + storeHelp
+		"are merged with those of the cluster, whose superusers keep their passwords. Keep clients from writing to the restored\n" +
+		"tables until the end. After a failure, run the same command to continue." + storeHelp
 	f.add(cmd)
 	fs := cmd.Flags()
 	fs.StringVar(&name, "name", "", "name of the backup (default: the newest)")

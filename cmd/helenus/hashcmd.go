@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -22,7 +23,7 @@ func hashPasswordCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVarP(&plain, "plain", "p", "", "the password")
 	f.StringVarP(&variable, "environment-var", "e", "", "variable with the password")
-	f.StringVarP(&file, "input", "i", "", "file with the password, or - for the standard input; a newline at its end counts")
+	f.StringVarP(&file, "input", "i", "", "file with the password, or - for the standard input; a line end at its end is left out")
 	f.IntVarP(&rounds, "logrounds", "r", bcrypt.DefaultCost, "logarithm of the rounds of bcrypt")
 	cmd.MarkFlagsMutuallyExclusive("plain", "environment-var", "input")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
@@ -37,6 +38,7 @@ func hashPasswordCommand() *cobra.Command {
 			if password, err = io.ReadAll(io.LimitReader(in, maxPasswordFile)); err != nil {
 				return err
 			}
+			password = bytes.TrimSuffix(bytes.TrimSuffix(password, []byte("\n")), []byte("\r"))
 		}
 		switch {
 		case len(password) == 0:

@@ -16,7 +16,7 @@ func CertificateLogin(chain []*x509.Certificate, lookup func(identity string) (n
 		name, role, err := lookup(uri.String())
 		switch {
 		case err != nil:
-			return "", credentials("Unable to perform authentication: " + err.Error())
+			return "", unchecked(err)
 		case name == "":
 			return "", credentials("Certificate identity '" + uri.String() + "' not authorized")
 		case !role.CanLogin:

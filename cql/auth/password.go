@@ -118,7 +118,7 @@ func (p *Password) Login(ctx context.Context, token []byte, party fair.Party) (n
 	}
 	role, ok, err := p.Lookup(user)
 	if err != nil {
-		return "", credentials("Unable to perform authentication: " + err.Error())
+		return "", unchecked(err)
 	}
 	hash := []byte(role.SaltedHash)
 	if !ok || len(hash) == 0 {
@@ -127,7 +127,7 @@ func (p *Password) Login(ctx context.Context, token []byte, party fair.Party) (n
 	match, err := p.matches(ctx, party, user, hash, password)
 	switch {
 	case err != nil:
-		return "", credentials("Unable to perform authentication: " + err.Error())
+		return "", unchecked(err)
 	case !ok || !match:
 		return "", credentials("Provided username " + user + " and/or password are incorrect")
 	case !role.CanLogin:

@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/types"
@@ -48,6 +49,46 @@ func (m *Manager) ensureFirstRole(ctx context.Context, first FirstRole) error {
 		_, err = m.own.ask(ctx, fmt.Sprintf("DELETE FROM system_auth.roles USING TIMESTAMP %d WHERE role = ?", idleTimestamp), []byte(defaultSuperuser))
 	}
 	return err
+}
+
+// WarnOfUnusedPassword logs a warning if the settings have another password than the first role. It says nothing if the role cannot be read.
+func (m *Manager) WarnOfUnusedPassword(ctx context.Context) {
+	first := m.o.First
+	if !first.isOwn() || m.o.Log == nil {
+		return
+	}
+	if r, ok, _ := m.role(ctx, first.Name); ok && !auth.IsHashOf(r.SaltedHash, first.Password) {
+		m.o.Log.Warn("The superuser's password in the settings has no effect, because the role " + first.Name + " has another one. " +
+			"Only ALTER ROLE changes it")
+	}
+}
+
+// KeepSuperusers writes the logins of the superusers again with the present time, so that no restored row replaces them. It returns their
+// names. It leaves out an account that has the default password.
+func (m *Manager) KeepSuperusers(ctx context.Context) (kept []string, err error) {
+	rows, err := m.own.ask(ctx, "SELECT role FROM system_auth.roles")
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range rows {
+		held, err := m.rolesOf(ctx, string(row[0]), true)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.ContainsFunc(held, func(r role) bool { return r.Superuser }) {
+			continue
+		}
+		r := held[0]
+		if !r.CanLogin || r.SaltedHash == "" || r.SaltedHash == defaultPasswordHash {
+			continue
+		}
+		if _, err := m.own.ask(ctx, "INSERT INTO system_auth.roles (role, is_superuser, can_login, salted_hash) VALUES (?, ?, true, ?)",
+			[]byte(r.name), types.AppendBool(nil, r.Superuser), []byte(r.SaltedHash)); err != nil {
+			return nil, err
+		}
+		kept = append(kept, r.name)
+	}
+	return kept, nil
 }
 
 // logCreated logs that the superuser role was created. Scripts wait for this line before they log in.

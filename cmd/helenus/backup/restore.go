@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -55,6 +56,9 @@ func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOpt
 		return fmt.Errorf("%w\nNothing was changed", err)
 	}
 	changes, err := r.check(ctx)
+	if err == nil {
+		err = r.keepSuperusers(ctx)
+	}
 	if err != nil {
 		return fmt.Errorf("%w\nNothing was changed", err)
 	}
@@ -63,6 +67,25 @@ func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOpt
 		return fmt.Errorf("%w\nThe restore is not complete. Continue it with --name %s", err, m.Name)
 	}
 	r.restoreFeeds(ctx)
+	return nil
+}
+
+// keepSuperusers keeps the restored roles from replacing the logins of the cluster's superusers. One of them may be running the restore.
+func (r *restorer) keepSuperusers(ctx context.Context) error {
+	if !slices.ContainsFunc(r.sstables(), func(x SSTable) bool { return r.saved.ByID.At(x.TableID).Keyspace == authKeyspace }) {
+		return nil
+	}
+	var kept admin.Roles
+	switch err := r.cluster.nodes[0].Call(ctx, admin.KeepSuperusersVerb.Name, admin.Nothing{}, &kept); {
+	case err != nil && strings.Contains(err.Error(), "unknown verb"):
+		r.Report.printf("Warning: the cluster has an older version, so the backup may replace the passwords of its superusers")
+	case err != nil:
+		return fmt.Errorf("the cluster's superusers: %w", err)
+	case len(kept.Roles) > 0:
+		r.Report.printf("The cluster's superusers keep their passwords: %s. In other roles, the later change wins", strings.Join(kept.Roles, ", "))
+	default:
+		r.Report.printf("No superuser of the cluster has a password of its own, so the backup's passwords apply")
+	}
 	return nil
 }
 

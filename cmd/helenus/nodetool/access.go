@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql/certs"
@@ -48,13 +49,27 @@ func (a *Access) ReadFiles(passwords, authorities string) (err error) {
 	return err
 }
 
+// OwnTokenFile returns the token file of the node on this machine, as the variable HELENUS_ADMIN_TOKEN_FILE names it in the node's container.
+// It returns "" if the caller logs in as a user, or calls another machine, which must not get that token unasked.
+func (a *Access) OwnTokenFile(addresses ...string) string {
+	if a.User != "" || slices.ContainsFunc(addresses, func(address string) bool { return !isLocal(address) }) {
+		return ""
+	}
+	return os.Getenv("HELENUS_ADMIN_TOKEN_FILE")
+}
+
+// isLocal reports whether a host, which may have a port, is this machine's loopback.
+func isLocal(address string) bool {
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		address = host
+	}
+	return address == "localhost" || net.ParseIP(address).IsLoopback()
+}
+
 // tlsConfig returns a configuration that verifies the node's certificate. On loopback it skips the verification unless a.TLS is set.
 // Certificates seldom name a loopback address, and without a.TLS the client would accept a plain connection anyway.
 func (a *Access) tlsConfig(address string) *tls.Config {
-	// An error is ignored here, because the call to a malformed address fails later.
-	host, _, _ := net.SplitHostPort(address)
-	local := host == "localhost" || net.ParseIP(host).IsLoopback()
-	c := &tls.Config{RootCAs: a.roots, InsecureSkipVerify: local && !a.TLS, MinVersion: tls.VersionTLS12}
+	c := &tls.Config{RootCAs: a.roots, InsecureSkipVerify: isLocal(address) && !a.TLS, MinVersion: tls.VersionTLS12}
 	if a.AnyHost {
 		certs.AcceptAnyHost(c)
 	}

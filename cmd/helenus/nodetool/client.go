@@ -12,7 +12,6 @@ import (
 	"net/http/httptrace"
 	"net/netip"
 	"net/url"
-	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -57,13 +56,7 @@ func newClient(p *parsed) (*Client, error) {
 		return nil, wrongUse("port: can not convert %q to a Integer", port)
 	}
 	a := Access{User: p.value("-u"), Password: p.value("-pw"), TLS: p.has("--ssl"), AnyHost: p.has("--tls-any-host")}
-	passwords := p.value("-pwf")
-	// If neither a host nor a user is given, assume that the node is local and has the same environment, as in a Kubernetes pod.
-	// HELENUS_ADMIN_TOKEN_FILE then names the token file that the node uses.
-	if p.value("-h") == "" && a.User == "" {
-		passwords = cmp.Or(passwords, os.Getenv("HELENUS_ADMIN_TOKEN_FILE"))
-	}
-	if err := a.ReadFiles(passwords, p.value("--tls-ca")); err != nil {
+	if err := a.ReadFiles(cmp.Or(p.value("-pwf"), a.OwnTokenFile(host)), p.value("--tls-ca")); err != nil {
 		return nil, err
 	}
 	return NewClient(net.JoinHostPort(host, port), a), nil
