@@ -97,11 +97,14 @@ func Unsupported(format string, args ...any) error {
 
 // Options configure a Server. Log must be set.
 type Options struct {
-	// Token is the secret that callers must send. If empty, only local callers are accepted.
+	// Token is the secret that callers must send. If empty, only local callers are accepted, unless Remote is set.
 	Token string
 	// Login returns an error unless the role is a superuser and the password is correct. Login is nil if the node does not require logins,
 	// or if logins do not guard this endpoint.
 	Login func(ctx context.Context, role, password string, from netip.Addr) error
+	// Remote, unless nil, lets other machines call an endpoint that has no token. It reports whether it admits a caller, whose user and
+	// password may be empty. A caller that it does not admit can still log in as a superuser.
+	Remote func(user, password string) bool
 	// TLS says that the listener also accepts TLS connections. OnlyTLS refuses unencrypted requests, except for /metrics, /health and
 	// /ready.
 	TLS, OnlyTLS bool
@@ -155,9 +158,9 @@ func New(node any, o Options) *Server {
 	return s
 }
 
-// Check returns an error if the given address is not a loopback address and no token is configured.
+// Check returns an error if the given address is not a loopback address and neither Token nor Remote is set.
 func (o *Options) Check(a netip.Addr) error {
-	if !a.IsLoopback() && o.Token == "" {
+	if !a.IsLoopback() && o.Token == "" && o.Remote == nil {
 		return fmt.Errorf("%s is reachable from other machines: the admin endpoint listens there only with a token", a)
 	}
 	return nil

@@ -56,6 +56,11 @@ func (s *Server) admit(r *http.Request) (loggedIn string, status int, _ error) {
 		if s.isToken(given) {
 			return "", 0, nil
 		}
+	} else if s.opts.Remote != nil && !from.Addr().Unmap().IsLoopback() && !isFromPage(r) {
+		if s.opts.Remote(role, password) {
+			return role, 0, nil
+		}
+		need = "the admin endpoint requires a login from other machines: give it with -u and -pw"
 	} else {
 		if err := checkLocal(r, from.Addr().Unmap()); err != nil {
 			return "", http.StatusForbidden, err
@@ -83,10 +88,16 @@ func checkLocal(r *http.Request, from netip.Addr) error {
 	if !from.IsLoopback() {
 		return errors.New("without a token only this machine may call the admin endpoint")
 	}
-	if site := r.Header.Get("Sec-Fetch-Site"); !isLocalHost(r.Host) || r.Header.Get("Origin") != "" || site != "" && site != "none" {
+	if !isLocalHost(r.Host) || isFromPage(r) {
 		return errors.New("web pages may not call the admin endpoint")
 	}
 	return nil
+}
+
+// isFromPage reports whether a browser has sent a request for a web page.
+func isFromPage(r *http.Request) bool {
+	site := r.Header.Get("Sec-Fetch-Site")
+	return r.Header.Get("Origin") != "" || site != "" && site != "none"
 }
 
 // isLocalHost reports whether a Host header is localhost or a loopback address.

@@ -55,6 +55,42 @@ func TestWithoutCredentials(t *testing.T) {
 	}
 }
 
+// TestRemoteCallers checks who may call from another machine, if the endpoint has no token. The requests use no network.
+func TestRemoteCallers(t *testing.T) {
+	login := func(_ context.Context, role, _ string, _ netip.Addr) error {
+		if role != "boss" {
+			return errors.New("wrong")
+		}
+		return nil
+	}
+	for want, o := range map[string]Options{
+		"":                   {Login: login},
+		"nobody keeper boss": {Remote: func(string, string) bool { return true }},
+		"keeper":             {Remote: func(user, _ string) bool { return user == "keeper" }},
+		"boss":               {Remote: func(string, string) bool { return false }, Login: login},
+	} {
+		o.Log = slog.New(slog.DiscardHandler)
+		s := New(newFake(), o)
+		var admitted []string
+		for _, user := range []string{"nobody", "keeper", "boss"} {
+			r := httptest.NewRequest(http.MethodPost, "http://db:7199/v1/status", nil)
+			if user != "nobody" {
+				r.SetBasicAuth(user, "password")
+			}
+			if _, _, err := s.admit(r); err == nil {
+				admitted = append(admitted, user)
+			}
+			r.Header.Set("Origin", "http://db:7199")
+			if _, _, err := s.admit(r); err == nil {
+				t.Errorf("a web page is admitted as %s", user)
+			}
+		}
+		if got := strings.Join(admitted, " "); got != want {
+			t.Errorf("%q are admitted, want %q", got, want)
+		}
+	}
+}
+
 // withoutLogin lists the verbs that any local user may call. A verb that is declared harmless must stand here too.
 var withoutLogin = strings.Fields(`version info status ring describering describecluster gossipinfo failuredetector getendpoints getseeds netstats tpstats gcstats
 	proxyhistograms tablestats tablehistograms compactionstats compactionhistory listsnapshots datapaths statusgossip statusbinary statushandoff

@@ -58,6 +58,7 @@ func (f *Options) guardAdmin(o *admin.Options) (address netip.AddrPort, err erro
 	if o.Token, err = secret.Read(f.AdminTokenFile, secret.Kind{Name: "token", MinBytes: 16, Text: true}); err != nil {
 		return address, ConfigError{fmt.Errorf("--admin-token-file: %w", err)}
 	}
+	o.Remote = f.AdminRemote
 	host := cmp.Or(f.AdminAddress, "127.0.0.1")
 	address, err = Resolve(host, f.AdminPort)
 	if err == nil {

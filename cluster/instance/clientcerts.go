@@ -42,6 +42,16 @@ func newClientCerts(block string, e *config.Encryption, log *slog.Logger) (*clie
 	return c, nil
 }
 
+// offeredCerts reads the certificates of a client port on which nobody has enabled TLS. If that fails, it returns nil.
+func offeredCerts(e config.Encryption, log *slog.Logger) *clientCerts {
+	e.Enabled, e.Optional = true, true
+	c, err := newClientCerts("client_encryption_options", &e, log)
+	if err != nil {
+		log.Warn("Clients cannot use TLS", slog.Any("reason", err))
+	}
+	return c
+}
+
 func (c *clientCerts) warnIfEnding() {
 	if text := c.Ending(time.Now()); text != "" {
 		c.warnings.Do(func() { c.log.Warn(text + ": renew it") })

@@ -46,6 +46,8 @@ type Options struct {
 	Memory bool
 	// Insecure lets the node listen on a non-loopback address even if authentication is off, or the default password is still in use.
 	Insecure bool
+	// AdminRemote is the value of admin.Options.Remote.
+	AdminRemote func(user, password string) bool
 	// NewCluster promises that this node's address does not belong to a member of an existing cluster. A seed then creates a new cluster
 	// at once, instead of first waiting for members to contact it.
 	NewCluster bool
@@ -185,6 +187,9 @@ func newTransport(cfg *config.Config, f *Options, log *slog.Logger) (*nativeTran
 	encryption, err := newClientCerts("client_encryption_options", &cfg.ClientEncryption, log)
 	if err != nil {
 		return nil, ConfigError{err}
+	}
+	if cfg.OffersTLS() {
+		encryption = offeredCerts(cfg.ClientEncryption, log)
 	}
 	t := &nativeTransport{address: native, open: f.Listen, failed: make(chan error, 1), log: log, certs: encryption}
 	if port := cfg.Clients.TLSPort; encryption != nil && port != 0 && port != cfg.NativePort {

@@ -123,7 +123,8 @@ func (n *Node) findSelf(s *metadata.State) (*ring.Node, error) {
 func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 	switch {
 	case s.Cluster.Name != o.ClusterName:
-		return fmt.Errorf("saved cluster name %q does not match configured name %q", s.Cluster.Name, o.ClusterName)
+		return fmt.Errorf("saved cluster name %q does not match configured name %q. A cluster keeps its name, so set cluster_name to the saved one. "+
+			"An import takes the name from --cluster-name", s.Cluster.Name, o.ClusterName)
 	case s.Cluster.Partitioner != o.Partitioner.Class():
 		return fmt.Errorf("the data was written with partitioner %s, but %s is configured", s.Cluster.Partitioner, o.Partitioner.Class())
 	case known == nil:

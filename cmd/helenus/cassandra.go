@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/signal"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -40,6 +41,18 @@ func cassandraCommand() *cobra.Command {
 	background := fs.Bool("background", false, "return when the node serves clients, and leave it running; needs -Dcassandra.logdir")
 	inImage := fs.Bool(entryFlag, false, "")
 	fs.Lookup(entryFlag).Hidden = true
+	// Cassandra's script drops the JVM's options and further words, so the commands of containers have them.
+	jvm := fs.StringArrayP("jvm-option", "X", nil, "")
+	fs.Lookup("jvm-option").Hidden = true
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if !*inImage || !image.Current().Traits().HasModel {
+			return cobra.NoArgs(cmd, args)
+		}
+		for _, word := range args {
+			f.warnings = append(f.warnings, "The argument "+word+" has no effect")
+		}
+		return nil
+	}
 	start := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *show {
@@ -58,13 +71,22 @@ func cassandraCommand() *cobra.Command {
 		if *heap != "" || *crash != "" {
 			f.warnings = append(f.warnings, "-H and -E have no effect: there is no JVM")
 		}
+		for _, option := range *jvm {
+			f.warnings = append(f.warnings, "-X"+option+" has no effect: there is no JVM")
+		}
 		f.logDir = os.Getenv(image.Prefix + "LOG_DIR")
 		_ = *root // accepted and ignored: Helenus may run as root
 		if *pidFile != "" {
 			f.pidFile = *pidFile
 		}
-		defined, err := inheritedProperties(cmd.Context(), f.image)
-		if err != nil {
+		// A container may be stopped while cassandra-env.sh runs.
+		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
+		defer stop()
+		cmd.SetContext(ctx)
+		defined, err := inheritedProperties(ctx, f.image)
+		if ctx.Err() != nil {
+			return nil
+		} else if err != nil {
 			return instance.ConfigError{Err: err}
 		}
 		defined = append(defined, *properties...)
@@ -72,6 +94,7 @@ func cassandraCommand() *cobra.Command {
 			return usageError{err, cmd}
 		}
 		if *background {
+			stop()
 			return startInBackground(f.logDir, cmd.ErrOrStderr())
 		}
 		if err := f.likeCassandra(cmd.Flags()); err != nil {

@@ -85,7 +85,7 @@ func TestContainerVariables(t *testing.T) {
 		{"a password that may be empty", []string{"CASSANDRA_PASSWORD_SEEDER=yes", "ALLOW_EMPTY_PASSWORD=yes"},
 			func(c *config.Config) bool { return c.Authenticator == "AllowAllAuthenticator" }, ""},
 		{"Testcontainers for Node.js", []string{"CASSANDRA_USERNAME=cassandra", "CASSANDRA_PASSWORD=cassandra", "CASSANDRA_SNITCH=SimpleSnitch",
-			"JVM_EXTRA_OPTS=-Dcassandra.initial_token=0"}, func(c *config.Config) bool { return c.Authenticator == "AllowAllAuthenticator" },
+			"CASSANDRA_BROADCAST_ADDRESS=auto"}, func(c *config.Config) bool { return c.Authenticator == "AllowAllAuthenticator" },
 			"CASSANDRA_PASSWORD has no effect"},
 		{"TLS", []string{"CASSANDRA_CLIENT_ENCRYPTION=true", "CASSANDRA_KEYSTORE_PASSWORD=a: b"}, func(c *config.Config) bool {
 			e := c.ClientEncryption
@@ -107,6 +107,8 @@ func TestContainerVariables(t *testing.T) {
 			func(c *config.Config) bool {
 				return c.Authenticator == "AllowAllAuthenticator" && c.Authorizer == "AllowAllAuthorizer"
 			}, ""},
+		{"only yes turns logins off", []string{"TEST_IN_IMAGE=bitnami", "ALLOW_EMPTY_PASSWORD=true"},
+			func(c *config.Config) bool { return c.Authenticator == "PasswordAuthenticator" }, ""},
 		{"Bitnami's password that is not empty", []string{"TEST_IN_IMAGE=bitnami", "ALLOW_EMPTY_PASSWORD=yes", "CASSANDRA_PASSWORD=a"},
 			func(c *config.Config) bool {
 				return c.Authenticator == "PasswordAuthenticator" && c.Superuser.Password == "a"

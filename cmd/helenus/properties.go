@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 )
 
@@ -110,6 +111,7 @@ func inheritedProperties(ctx context.Context, kind image.Kind) ([]string, error)
 
 // define applies system properties.
 func (f *startFlags) define(flags *pflag.FlagSet, properties []string) error {
+	f.defined = properties
 	for _, p := range properties {
 		name, value, _ := strings.Cut(p, "=")
 		setting, isSetting := strings.CutPrefix(name, "cassandra.settings.")
@@ -134,6 +136,7 @@ func (f *startFlags) define(flags *pflag.FlagSet, properties []string) error {
 			f.warnings = append(f.warnings, "-D"+name+": all writes to the keyspace "+value+" fail")
 		case name == aggressiveExpiration:
 			f.AggressiveExpiration = strings.EqualFold(value, "true")
+		case p == fmt.Sprint(image.JMXPortProperty, "=", admin.DefaultPort) && f.image.Traits().HasModel: // the port is not changed
 		case name == "cassandra-pidfile":
 			f.pidFile = value
 		case name == "cassandra.initial_token":

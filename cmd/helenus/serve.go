@@ -62,6 +62,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	}
 	traits := f.image.Traits()
 	o.Boot, o.Records, o.Library = firststart.Boot(), f.image != "", traits.InitLibrary
+	o.Env = f.image.ScriptVariables(cfg, f.AdminPort)
 	o.DefaultRole = traits.HasModel && !f.NoDefaultRole && cfg.Authenticator == "AllowAllAuthenticator"
 	opened, err := f.image.PrepareFolder(cfg, &f.Options, log)
 	if err != nil {
@@ -79,7 +80,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	r, err := instance.Launch(ctx, cfg, &f.Options, &b, log)
 	if err != nil {
 		if f.image != "" {
-			err = volume.AdviseImport(err, cfg)
+			err = volume.AdviseImport(ctx, err, cfg)
 		}
 		return unlessStopped(ctx, err, log)
 	}
@@ -89,6 +90,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 		}
 	}()
 	opened()
+	f.image.RememberAddresses(cfg)
 	running, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	go func() {

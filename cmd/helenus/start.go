@@ -36,6 +36,7 @@ type startFlags struct {
 	// The following fields are set only when the program runs under the name cassandra.
 	home, logDir string     // Cassandra's folders for data and system.log
 	properties   []property // the -D settings
+	defined      []string   // all system properties, as NAME=VALUE
 	// warnings holds the warnings about the command line.
 	warnings []string
 	// image is the kind of container image whose node the program runs, or "".
@@ -153,7 +154,7 @@ func handOver(ctx context.Context, cmd *cobra.Command, f *startFlags) error {
 		}
 		return instance.Inspect(ctx, cfg, &f.Options)
 	}, slog.New(instance.NewLogHandler(logOutput(f.image))))
-	return volume.AdviseImport(err, cfg)
+	return volume.AdviseImport(ctx, err, cfg)
 }
 
 // openLog returns a logger that writes to out. Unless dir is "", the logger also writes to system.log in that folder. The returned
@@ -293,6 +294,11 @@ func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slo
 	}
 	if err := container.Locate(folder, image.Place{Dir: dir, DC: given("dc", f.dc), Rack: given("rack", f.rack), Insecure: f.Insecure}); err != nil {
 		return nil, err
+	}
+	if f.AdminRemote, err = f.image.RemoteAdmin(f.defined, cfg); err != nil {
+		log.Warn("nodetool works only in this container", slog.Any("reason", err))
+	} else if f.AdminRemote != nil && !fs.Changed("admin-address") {
+		f.AdminAddress = "0.0.0.0"
 	}
 	f.startupCQL = container.StartupCQL()
 	warnings, err := container.Finish()

@@ -101,6 +101,21 @@ func (e *engine) run(s spec) (c *container, err error) {
 	return c, c.until("its start", c.findFirst)
 }
 
+// finish runs a container until it ends, and returns its log.
+func (e *engine) finish(s spec) (string, error) {
+	c, err := e.run(s)
+	if c == nil {
+		return "", err
+	}
+	select {
+	case err = <-c.ended:
+		e.running = e.running[:len(e.running)-1]
+	case <-time.After(patience):
+		err = errors.New("the container does not end")
+	}
+	return c.logs(), err
+}
+
 // findFirst finds the container's process 1. It fails until that process has entered the root folder.
 func (c *container) findFirst() error {
 	child, err := exec.Command("pgrep", "-P", strconv.Itoa(c.process.Process.Pid)).Output()

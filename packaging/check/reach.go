@@ -3,22 +3,28 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 )
 
 // ringCases has the uses that concern the addresses of nodes, by their tags.
 var ringCases = map[string][]use{
-	"small":     {{"reconnected_node_stays_down_but_ready", losesAddress}, {"a blank address stays loopback", blankAddresses(false)}},
-	"cassandra": {{"no_line_for_new_member", logsMembers}, {"second_start_listens_on_loopback", startsTwice}},
-	"bitnami":   {{"blank_rpc_address_is_loopback", blankAddresses(true)}},
+	"small": {{"reconnected_node_stays_down_but_ready", losesAddress}, {"a blank address stays loopback", blankAddresses(false)}},
+	"cassandra": {{"no_line_for_new_member", logsMembers}, {"second_start_listens_on_loopback", startsTwice}, {"copied_settings_split_the_ring", copiedSettings},
+		{"import_advice_splits_a_ring", migratesRing}, {"a stop before the start", stopsEarly}},
+	"bitnami": {{"blank_rpc_address_is_loopback", blankAddresses(true)}},
+}
+
+// member returns the variables of the node at 127.0.7.i, whose seed is the first one.
+func member(i int) []string {
+	address := fmt.Sprint("127.0.7.", i)
+	return []string{"CASSANDRA_SEEDS=127.0.7.1", "CASSANDRA_LISTEN_ADDRESS=" + address, "CASSANDRA_RPC_ADDRESS=" + address}
 }
 
 // startPair starts a ring of two nodes, at 127.0.7.1 and 127.0.7.2, one after the other.
-func startPair(e *engine) (pair []*container, err error) {
+func startPair(e *engine, files map[string]string) (pair []*container, err error) {
 	for i := range 2 {
-		address := fmt.Sprint("127.0.7.", i+1)
-		c, err := e.run(spec{env: []string{"CASSANDRA_SEEDS=127.0.7.1", "CASSANDRA_LISTEN_ADDRESS=" + address, "CASSANDRA_RPC_ADDRESS=" + address,
-			fmt.Sprint("HELENUS_ADMIN_PORT=", 7199+i)}})
+		c, err := e.run(spec{env: append(member(i+1), fmt.Sprint("HELENUS_ADMIN_PORT=", 7199+i)), files: files})
 		if err == nil {
 			err = c.await("", "/ready-probe.sh")
 		}
@@ -31,7 +37,7 @@ func startPair(e *engine) (pair []*container, err error) {
 }
 
 func logsMembers(e *engine) error {
-	pair, err := startPair(e)
+	pair, err := startPair(e, nil)
 	for i, c := range pair {
 		const line = "Node /127.0.7.%d:7000 is now part of the cluster"
 		err = errors.Join(err, c.await("", "grep", fmt.Sprintf(line, 2-i), "/var/log/cassandra/system.log"))
@@ -44,7 +50,7 @@ func logsMembers(e *engine) error {
 
 // losesAddress takes an address out of the loopback network, as an engine takes it from a container.
 func losesAddress(e *engine) error {
-	pair, err := startPair(e)
+	pair, err := startPair(e, nil)
 	if err != nil {
 		return err
 	}
@@ -88,4 +94,61 @@ func startsTwice(e *engine) error {
 		return err
 	}
 	return c.prints("", "bash", "-exc", helpers+"await test -e /tmp/second; ready; cql 'SHOW HOST'")
+}
+
+// copiedSettings gives both nodes the cassandra.yaml of a container that had the first one's address.
+func copiedSettings(e *engine) error {
+	pair, err := startPair(e, map[string]string{"/etc/cassandra/cassandra.yaml": "listen_address: 127.0.7.1\nbroadcast_address: 127.0.7.1\n"})
+	if err != nil {
+		return err
+	}
+	return pair[0].await("UN  127.0.7.2", "nodetool", "status")
+}
+
+// migratesRing follows the advice that the four nodes of a ring of Cassandra's print.
+func migratesRing(e *engine) error {
+	dir, err := os.MkdirTemp(e.dir, "ring-")
+	const prepare = `cd "$0"; tar -xzf "$OLDPWD/../integration/ring/testdata/cassandra-four-nodes.tar.gz"
+for n in 1 2 3 4; do mkdir -p old/$n; mv $n old/$n/data; done
+mkdir secrets; echo 0123456789abcdef >secrets/admin-token; chmod 600 secrets/admin-token; chown -R 999:999 .`
+	if err := errors.Join(err, command("sh", "-ec", prepare, dir)); err != nil {
+		return err
+	}
+	var advice [][]string
+	for i := 1; i <= 4; i++ {
+		s := spec{
+			env:     append(member(i), "HELENUS_MATERIALIZED_VIEWS_ENABLED=true"),
+			volumes: map[string]string{"/var/lib/cassandra": fmt.Sprint(dir, "/old/", i), "/run/secrets": dir + "/secrets"},
+		}
+		refused, _ := e.finish(s)
+		if advice = adviceLine.FindAllStringSubmatch(refused, -1); len(advice) != 2 {
+			return errors.New("the node does not print two steps:\n" + refused)
+		}
+		// The containers share a network, so they cannot all listen at every address.
+		s.env = append(s.env, strings.Fields(strings.Replace(advice[0][1], "0.0.0.0", fmt.Sprint("127.0.7.", i), 1))...)
+		c, err := e.run(s)
+		if err == nil {
+			err = c.await("", "/ready-probe.sh")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	out, err := e.finish(spec{
+		volumes: map[string]string{"/old": dir + "/old", "/run/secrets": dir + "/secrets"},
+		command: []string{"sh", "-c", strings.Replace(advice[1][1], "NODE", "127.0.7.2", 1)},
+	})
+	if err != nil || !strings.Contains(out, "rows are equal") {
+		return errors.Join(errors.New(out), err)
+	}
+	return e.running[0].prints("4", "sh", "-c", "nodetool -h 127.0.7.1 status | grep -c ^UN")
+}
+
+// stopsEarly leaves a container in cassandra-env.sh, for the stop that follows each use.
+func stopsEarly(e *engine) error {
+	c, err := e.run(spec{files: map[string]string{"/etc/cassandra/cassandra-env.sh": "touch /tmp/waiting; sleep 600\n"}})
+	if err != nil {
+		return err
+	}
+	return c.await("", "test", "-e", "/tmp/waiting")
 }

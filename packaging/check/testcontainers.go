@@ -124,11 +124,16 @@ func pythonModule(e *engine) error {
 }
 
 func nodeModule(e *engine) error {
-	c, err := e.run(spec{env: []string{
+	// Versions up to 10.21 set neither of these two variables.
+	return errors.Join(nodeModuleWith(e), e.stopAll(), nodeModuleWith(e, "CASSANDRA_NUM_TOKENS=1", "JVM_EXTRA_OPTS="+quickStart))
+}
+
+func nodeModuleWith(e *engine, more ...string) error {
+	c, err := e.run(spec{env: append([]string{
 		"CASSANDRA_DC=west", "CASSANDRA_RACK=r2", "CASSANDRA_LISTEN_ADDRESS=auto", "CASSANDRA_BROADCAST_ADDRESS=auto", "CASSANDRA_RPC_ADDRESS=0.0.0.0",
 		"CASSANDRA_USERNAME=ann", "CASSANDRA_PASSWORD=s3cret", "CASSANDRA_SNITCH=GossipingPropertyFileSnitch",
-		"CASSANDRA_ENDPOINT_SNITCH=GossipingPropertyFileSnitch", "CASSANDRA_NUM_TOKENS=1", "JVM_EXTRA_OPTS=" + quickStart,
-	}})
+		"CASSANDRA_ENDPOINT_SNITCH=GossipingPropertyFileSnitch",
+	}, more...)})
 	if err != nil {
 		return err
 	}

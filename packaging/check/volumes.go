@@ -82,6 +82,8 @@ func (c changes) cases() map[string][]use {
 				official.with("HELENUS_AUTHENTICATOR=PasswordAuthenticator").serve, shell("not "+lost)),
 			steps("import_advice_is_a_dead_end", unpackCassandra, official.with("CASSANDRA_CLUSTER_NAME=Ann's", "CASSANDRA_NUM_TOKENS=4",
 				"HELENUS_COMMITLOG_DIRECTORY="+home+"/commitlog").serve, imported),
+			steps("an import beside a wiped folder", official.with("HELENUS_DATA_DIR="+home+"/helenus-data").serve, fill,
+				official.refuses("has one from an import"), official.serve, hasRows),
 			steps("the commit log of a mounted data folder", official.at(home+"/data").serve, fill, official.at(home+"/data").serve, hasRows,
 				shell("not logged WARN")),
 			steps("data_closed_to_other_users", official.serve, fill, shell(snapshot),

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -123,6 +124,17 @@ func (c *Config) checkEncryption() error {
 	return nil
 }
 
+// OffersTLS reports whether the client port accepts TLS beside plain connections, although "enabled" is false. As in Cassandra, it does so if
+// there is a keystore, unless "optional" is false. Source: org.apache.cassandra.config.EncryptionOptions.applyConfig.
+func (c *Config) OffersTLS() bool {
+	e := &c.ClientEncryption
+	if e.Enabled || !e.Optional && c.Given["client_encryption_options.optional"] != "" {
+		return false
+	}
+	_, err := os.Stat(e.Keystore)
+	return err == nil || strings.Contains(e.Keystore, "-----BEGIN")
+}
+
 // idleEncryption returns a warning for each encryption option that is set and has no effect.
 func (c *Config) idleEncryption() (warnings []string) {
 	const onePort, anyPeriod = "encrypted connections use storage_port too", "certificates may be valid for any period"
@@ -134,13 +146,15 @@ func (c *Config) idleEncryption() (warnings []string) {
 	}
 	instead["admin_encryption_options.require_endpoint_verification"] = instead["client_encryption_options.require_endpoint_verification"]
 	for port, e := range map[string]*Encryption{"client": &c.ClientEncryption, "admin": &c.AdminEncryption} {
-		if !e.Enabled {
+		if port == "client" && c.OffersTLS() {
+			instead["client_encryption_options.require_client_auth"] = "without enabled: true a client may also connect without TLS"
+		} else if !e.Enabled {
 			for _, option := range []string{"optional", "require_client_auth"} {
 				instead[port+"_encryption_options."+option] = "without enabled: true no connection is encrypted"
 			}
 		}
 	}
-	if !c.ClientEncryption.Enabled {
+	if !c.ClientEncryption.Enabled && !c.OffersTLS() {
 		instead["native_transport_port_ssl"] = "client_encryption_options.enabled is not true"
 	}
 	if c.Internode.Encryption.InternodeEncryption == "none" {

@@ -128,6 +128,15 @@ func (c *Cluster) Missing() (missing []*ring.Node) {
 	return missing
 }
 
+// RingSize returns the number of nodes in the ring of the Cassandra node whose data directory is dir. It is 1 if that cannot be read.
+func RingSize(ctx context.Context, fsys vfs.FS, dir string) int {
+	folders, _ := tableFolders(fsys, []string{dir}) // an import reports the errors
+	if n, err := readNode(ctx, fsys, dir, folders); err == nil {
+		return 1 + len(n.Peers)
+	}
+	return 1
+}
+
 // ReadSnapshot searches the data directories of one Cassandra node for the snapshot with the given tag. It returns the snapshot's folders,
 // together with the node's identity, tokens and peers.
 func ReadSnapshot(ctx context.Context, fsys vfs.FS, dirs []string, tag string) (*Node, error) {

@@ -47,6 +47,8 @@ type Options struct {
 	// Library is the file with the shell functions of Bitnami's image, or "". With it, the files run as in that image: also those of all
 	// subfolders, and at the first start that has some.
 	Library string
+	// Env has further variables for scripts, as NAME=VALUE.
+	Env []string
 	// DefaultRole makes a new node without logins create the default role, because scripts wait for the line that says so.
 	DefaultRole bool
 
@@ -211,7 +213,7 @@ func (s *Start) runScript(ctx context.Context, file initFile) error {
 	if err := s.accept(); err != nil {
 		return err
 	}
-	if err := execScript(ctx, file.path, s.opts.Library, s.node.Address(), s.opts.Stdout, s.opts.Stderr); err != nil {
+	if err := execScript(ctx, file.path, s.node.Address(), &s.opts); err != nil {
 		return err
 	}
 	return s.mark.note(progress{file.name, 1})

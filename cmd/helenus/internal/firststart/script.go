@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -17,8 +16,8 @@ import (
 )
 
 // execScript runs a shell script. Any cqlsh that the script calls connects to the node at the given address. The script need not be
-// executable, since mounted files seldom are. If it is not, its shell first reads the file library, unless that is "".
-func execScript(ctx context.Context, path, library string, address netip.AddrPort, stdout, stderr io.Writer) error {
+// executable, since mounted files seldom are. If it is not, its shell first reads the file o.Library, unless that is "".
+func execScript(ctx context.Context, path string, address netip.AddrPort, o *Options) error {
 	saved, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -33,8 +32,8 @@ func execScript(ctx context.Context, path, library string, address netip.AddrPor
 	}
 	prelude := ""
 	isShell := slices.ContainsFunc(args, func(word string) bool { return filepath.Base(word) == "sh" || filepath.Base(word) == "bash" })
-	if info, err := os.Stat(path); library != "" && isShell && err == nil && info.Mode()&0o111 == 0 {
-		prelude = ". " + library + "; "
+	if info, err := os.Stat(path); o.Library != "" && isShell && err == nil && info.Mode()&0o111 == 0 {
+		prelude = ". " + o.Library + "; "
 	}
 	switch {
 	case !bytes.Equal(text, saved): // a shell cannot read CRLF or a byte order mark
@@ -49,8 +48,8 @@ func execScript(ctx context.Context, path, library string, address netip.AddrPor
 		host = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.Stdout, cmd.Stderr = stdout, stderr
-	cmd.Env = append(os.Environ(), "CQLSH_HOST="+host.String(), "CQLSH_PORT="+strconv.Itoa(int(address.Port())))
+	cmd.Stdout, cmd.Stderr = o.Stdout, o.Stderr
+	cmd.Env = append(slices.Concat(os.Environ(), o.Env), "CQLSH_HOST="+host.String(), "CQLSH_PORT="+strconv.Itoa(int(address.Port())))
 	if _, err := exec.LookPath("cqlsh"); err != nil {
 		dir, err := linkCqlsh()
 		if err != nil {

@@ -2,12 +2,14 @@ package image
 
 import (
 	"cmp"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/protections"
 )
 
@@ -19,7 +21,7 @@ const defaultLogin = "cassandra"
 // logins applies the variables of Bitnami's image that turn on authentication and name the superuser.
 func (v *Variables) logins() {
 	user, password := v.get("USER"), v.get("PASSWORD")
-	seeder, open := v.yes("PASSWORD_SEEDER"), IsYes(os.Getenv("ALLOW_EMPTY_PASSWORD"))
+	seeder, open := v.yes("PASSWORD_SEEDER"), allowsEmptyPassword()
 	authenticator, authorizer := v.get("AUTHENTICATOR"), v.get("AUTHORIZER")
 	wanted := user != "" || seeder || authenticator != ""
 	name := cmp.Or(user, v.get("USERNAME"))
@@ -55,7 +57,7 @@ func (v *Variables) bitnamiLogins() {
 	authorizer := cmp.Or(v.get("CFG_YAML_AUTHORIZER"), v.get("AUTHORIZER"))
 	switch {
 	case v.mountedFile || authenticator != "":
-	case password == "" && IsYes(os.Getenv("ALLOW_EMPTY_PASSWORD")):
+	case password == "" && allowsEmptyPassword():
 		authenticator = "AllowAllAuthenticator"
 	case v.cfg.Authenticator == "AllowAllAuthenticator":
 		authenticator = "PasswordAuthenticator"
@@ -83,8 +85,7 @@ func (v *Variables) bitnamiLogins() {
 // isNodeModule reports whether the Cassandra module of Testcontainers for Node.js has started the container. That module always sets a
 // password, although Cassandra's official image ignores the password.
 func isNodeModule() bool {
-	return os.Getenv(Prefix+"USERNAME") != "" && os.Getenv(Prefix+"SNITCH") != "" &&
-		strings.Contains(os.Getenv("JVM_EXTRA_OPTS"), "-Dcassandra.initial_token=0")
+	return os.Getenv(Prefix+"USERNAME") != "" && os.Getenv(Prefix+"SNITCH") != "" && os.Getenv(Prefix+"BROADCAST_ADDRESS") == "auto"
 }
 
 // encryption applies the variables that ask for TLS.
@@ -182,4 +183,25 @@ func (v *Variables) noteEmptyProtections() {
 			v.cfg.Protections.SetEmpty(x.setting, Prefix+x.variable)
 		}
 	}
+}
+
+// ScriptVariables returns the variables that Bitnami's image exports to init scripts, unless the user has set them. They have the values with
+// which the node runs.
+func (k Kind) ScriptVariables(cfg *config.Config, adminPort int) (list []string) {
+	if k.Traits().InitLibrary == "" {
+		return nil
+	}
+	for name, value := range map[string]any{
+		"CLUSTER_NAME": cfg.ClusterName, "DATACENTER": cfg.DC, "RACK": cfg.Rack, "ENDPOINT_SNITCH": cfg.Snitch, "NUM_TOKENS": cfg.NumTokens,
+		"AUTHENTICATOR": cfg.Authenticator, "AUTHORIZER": cfg.Authorizer, "PASSWORD_SEEDER": "no",
+		"CQL_PORT_NUMBER": cfg.NativePort, "TRANSPORT_PORT_NUMBER": cfg.StoragePort, "JMX_PORT_NUMBER": adminPort,
+		"VOLUME_DIR": bitnamiVolume, "MOUNTED_CONF_DIR": mountedFolder(), "INITSCRIPTS_DIR": initFolder,
+		"TMP_DIR": bitnamiHome + "/tmp", "LOG_FILE": bitnamiHome + "/logs/cassandra.log",
+		"CQL_MAX_RETRIES": 20, "CQL_SLEEP_TIME": 5, "INIT_MAX_RETRIES": 100, "INIT_SLEEP_TIME": 5,
+	} {
+		if os.Getenv(Prefix+name) == "" {
+			list = append(list, fmt.Sprintf("%s%s=%v", Prefix, name, value))
+		}
+	}
+	return list
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/firststart"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -24,8 +25,8 @@ func IsManaged() bool { return IsYes(os.Getenv("USE_MGMT_API")) }
 const (
 	// operatorConf is where the operator's config builder writes the settings.
 	operatorConf = "/config"
-	// entryMark exists once the entry point has given a node of this container its addresses. Cassandra's images write the addresses into
-	// cassandra.yaml, so they last for a node that a script starts later.
+	// entryMark has the listen_address and the rpc_address of the node that the entry point has started in this container. Cassandra's images
+	// write the addresses into cassandra.yaml, so they last for a node that a script starts later.
 	entryMark = "/tmp/helenus-entry-point.mark"
 )
 
@@ -42,11 +43,18 @@ func (k Kind) Enter(log *slog.Logger) (err error) {
 	if err != nil || !ViaEntryPoint() {
 		return err
 	}
-	if t.HasModel && t.setsAddresses("/") {
-		_ = os.WriteFile(entryMark, nil, 0o644) // the container may be read-only
-	}
 	return becomeUser(t.user, t.owned, log)
 }
+
+// RememberAddresses keeps the addresses of the entry point's node for later nodes of this container.
+func (k Kind) RememberAddresses(cfg *config.Config) {
+	if t := k.Traits(); t.HasModel && ViaEntryPoint() && t.setsAddresses("/") {
+		_ = os.WriteFile(entryMark, []byte(cfg.ListenAddress+" "+cfg.RPCAddress), 0o644) // the container may be read-only
+	}
+}
+
+// allowsEmptyPassword reports whether the user has turned logins off. Bitnami's script takes no other spelling.
+func allowsEmptyPassword() bool { return os.Getenv("ALLOW_EMPTY_PASSWORD") == "yes" }
 
 // Environment returns the environment variables that an image sets for its node. A variable that the user has set to "" gets no default,
 // so that the value in the configuration file applies. The container's paths are looked up below the given root folder.
@@ -139,7 +147,7 @@ func volumeDefaults(root string) map[string]string {
 	case !ViaEntryPoint(): // a user's own entry point may use those volumes in its own way
 	case volume != "" || exists(root, filepath.Dir(bitnamiVolume)):
 		d["CASSANDRA_DATA_DIR"] = filepath.Join(cmp.Or(volume, bitnamiVolume), "data")
-		if !hasMountedFile(root) && !IsYes(os.Getenv("ALLOW_EMPTY_PASSWORD")) {
+		if !hasMountedFile(root) && !allowsEmptyPassword() {
 			d["CASSANDRA_AUTHENTICATOR"] = "PasswordAuthenticator"
 		}
 	case exists(root, tutorialVolume):

@@ -27,8 +27,8 @@ func (v *Variables) official() {
 	for _, name := range append([]string{"seeds", "name", "start_rpc"}, addressSettings...) {
 		given[name] = v.plain(v.get(strings.ToUpper(name)))
 	}
-	if v.traits.HasModel && !ViaEntryPoint() && !v.mountedFile && exists(entryMark) {
-		for name, value := range map[string]string{"listen_address": "auto", "rpc_address": "0.0.0.0"} {
+	if v.traits.HasModel && !ViaEntryPoint() && !v.mountedFile {
+		for name, value := range rememberedAddresses() {
 			if _, set := os.LookupEnv(Prefix + strings.ToUpper(name)); !set && v.cfg.Given[name] == "localhost" {
 				given[name] = value
 			}
@@ -48,13 +48,17 @@ func (v *Variables) official() {
 		}
 	}
 	known := cmp.Or(given["broadcast_address"], given["listen_address"])
-	if given["seeds"] == "" && !v.keepsSeeds() {
-		given["seeds"] = known
-		// Override the broadcast address in the configuration file, because the file may have been copied from another container. If the
-		// node kept that container's address, it would not recognize that the seed is itself.
-		if v.cfg.BroadcastAddress != "" {
-			given["broadcast_address"] = known
+	// The configuration file may have been copied from another container. With that container's broadcast address, the node would not know
+	// that a seed is itself, or would take a seed for itself. A broadcast address that differs from the file's own was chosen on purpose.
+	ownSeed := given["seeds"] == "" && !v.keepsSeeds()
+	if v.cfg.BroadcastAddress != "" && (ownSeed || v.cfg.BroadcastAddress == v.cfg.ListenAddress) {
+		given["broadcast_address"] = known
+		if slices.Contains(v.auto, &v.cfg.ListenAddress) && known == given["listen_address"] {
+			v.auto = append(v.auto, &v.cfg.BroadcastAddress)
 		}
+	}
+	if ownSeed {
+		given["seeds"] = known
 	}
 	if given["broadcast_rpc_address"] == "" && given["rpc_address"] != "" {
 		given["broadcast_rpc_address"] = known
@@ -71,6 +75,19 @@ func (v *Variables) official() {
 	if os.Getenv(Prefix+"SNITCH") == v.get("ENDPOINT_SNITCH") {
 		v.read["SNITCH"] = true
 	}
+}
+
+// rememberedAddresses returns the settings in entryMark. A container that was started again may have another address.
+func rememberedAddresses() map[string]string {
+	text, _ := os.ReadFile(entryMark) // without the file, the entry point has not run
+	listen, rpc, found := strings.Cut(string(text), " ")
+	if !found {
+		return nil
+	}
+	if at, err := instance.Resolve(listen, 0); err != nil || isGone(at.Addr()) {
+		listen = "auto"
+	}
+	return map[string]string{"listen_address": listen, "rpc_address": rpc}
 }
 
 // beyondLoopback reports whether any seed is on another machine.

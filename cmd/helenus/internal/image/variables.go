@@ -181,7 +181,7 @@ func (v *Variables) Finish() (warnings []string, err error) {
 		}
 		v.warn(text)
 	}
-	for _, name := range []string{"MAX_HEAP_SIZE", "HEAP_NEWSIZE", "LOCAL_JMX", "JAVA_TOOL_OPTIONS"} {
+	for _, name := range []string{"MAX_HEAP_SIZE", "HEAP_NEWSIZE", "JAVA_TOOL_OPTIONS"} {
 		if v.traits.HasModel && os.Getenv(name) != "" {
 			v.warn(name + " has no effect: there is no JVM")
 		}

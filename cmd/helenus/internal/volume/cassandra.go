@@ -1,19 +1,23 @@
 package volume
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/migration/foreign"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // AdviseImport replaces the refusal of Cassandra's data folder with steps that work in a container as they are printed. It returns other
 // errors unchanged. The import gets the node's identity on its command line, because it reads none of the image's settings.
-func AdviseImport(err error, cfg *config.Config) error {
+func AdviseImport(ctx context.Context, err error, cfg *config.Config) error {
 	refusal, ok := errors.AsType[node.CassandraFolderError](err)
 	if !ok {
 		return err
@@ -34,9 +38,11 @@ func AdviseImport(err error, cfg *config.Config) error {
 	}
 	command = append(command, "helenus import --data-dir", quote(target), "--cluster-name", quote(cfg.ClusterName), "--dc", quote(cfg.DC),
 		"--rack", quote(cfg.Rack))
+	var roles []string
 	if cfg.Authenticator != "AllowAllAuthenticator" {
-		command = append(command, "--roles")
+		roles = []string{"--roles"}
 	}
+	command = append(command, roles...)
 	command = append(command, quote(refusal.Data), fmt.Sprintf("&& chown -R %d:%d", os.Getuid(), os.Getgid()), quote(target))
 
 	variables := []string{"HELENUS_DATA_DIR=" + target}
@@ -49,10 +55,25 @@ func AdviseImport(err error, cfg *config.Config) error {
 			variables = append(variables, "HELENUS_"+x[1]+"_DIRECTORY="+path.Join(target, x[2]))
 		}
 	}
+	if nodes := foreign.RingSize(ctx, vfs.OS{}, refusal.Data); nodes > 1 {
+		return adviseMigration(refusal, nodes, variables, roles)
+	}
 	return fmt.Errorf("%s holds the data of an Apache Cassandra and was left alone. To import them, drain and stop Cassandra. Then run this in "+
 		"a shell in a container of this image, with the same volumes, with --user root and without variables:\n  %s\n"+
 		"When it has succeeded, give the node's container these variables from now on:\n  %s",
 		refusal.Dir, strings.Join(command, " "), strings.Join(variables, " "))
+}
+
+// adviseMigration returns the refusal for a member of a ring. An import would make each member a cluster of its own, with a part of the rows.
+func adviseMigration(refusal node.CassandraFolderError, nodes int, variables, flags []string) error {
+	const token = "/run/secrets/admin-token"
+	command := slices.Concat([]string{"helenus migrate --host NODE --admin-token-file", token}, flags, []string{"/old/*"})
+	return fmt.Errorf("%s holds the data of one of %d nodes of an Apache Cassandra, and was left alone. Drain and stop all of them, and keep "+
+		"the clients away until the end. Mount one file with a secret of 16 or more characters at %s in each node's container, so that only "+
+		"the user %d can read it. Start the containers as a new ring, with these variables from now on:\n  %s HELENUS_ADMIN_ADDRESS=0.0.0.0 "+
+		"HELENUS_ADMIN_TOKEN_FILE=%[3]s\nThen start one more container of this image, with the same network and secret. Mount the volume of "+
+		"each node there, as /old/1, /old/2 and so on. When all nodes have joined, run this in its shell, with the name of any node:\n  %[6]s",
+		refusal.Dir, nodes, token, os.Getuid(), strings.Join(variables, " "), strings.Join(command, " ")+readMounts().below(refusal.Data))
 }
 
 // quote makes a text one word for the shell.

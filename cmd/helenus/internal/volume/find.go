@@ -159,6 +159,10 @@ func (f findings) choose(own string) (string, error) {
 	case 0:
 		return own, nil
 	case 1:
+		if path.Base(nodes[0]) == importName && isVacant(own) {
+			return "", fmt.Errorf("%s has no database, but %s has one from an import. To begin a new database, set HELENUS_DATA_DIR=%[1]s, or "+
+				"remove the other folder. To serve that one, set:\n  HELENUS_DATA_DIR=%[2]s", own, nodes[0])
+		}
 		if !mayRun(nodes[0]) {
 			return "", refuseClosed(own, nodes[0])
 		}

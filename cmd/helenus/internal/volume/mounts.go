@@ -19,7 +19,7 @@ func readMounts() mounts {
 // parseMounts reads the format of mountinfo, whose fourth and fifth fields are the source and the mount point.
 func parseMounts(text string) mounts {
 	// An engine gives a random name to the volume that it makes for the image's VOLUME, and the next container gets a new one.
-	passing := regexp.MustCompile(`/[0-9a-f]{64}/_data$|/kubernetes\.io~empty-dir/`)
+	passing := regexp.MustCompile(`/[0-9a-f]{64}/_data$|/kubernetes\.io~empty-dir/|/containers/[0-9a-f]{64}/volumes/`)
 	m := mounts{}
 	for line := range strings.Lines(text) {
 		if f := strings.Fields(line); len(f) > 4 && f[4] != "/" {
@@ -34,12 +34,22 @@ func (m mounts) has(dir string) bool {
 	return ok
 }
 
-// unusedBeside returns the path of a lasting volume, if dir lies on none. Otherwise it returns "".
-func (m mounts) unusedBeside(dir string) string {
+// holding returns the mount point of the volume on which dir lies, or "/".
+func (m mounts) holding(dir string) string {
 	for !m.has(dir) && dir != path.Dir(dir) {
 		dir = path.Dir(dir)
 	}
-	if i := slices.IndexFunc(mountPaths, func(p string) bool { return m[p] }); i >= 0 && !m[dir] {
+	return dir
+}
+
+// below returns the path of dir in its volume.
+func (m mounts) below(dir string) string {
+	return strings.TrimPrefix(dir, strings.TrimSuffix(m.holding(dir), "/"))
+}
+
+// unusedBeside returns the path of a lasting volume, if dir lies on none. Otherwise it returns "".
+func (m mounts) unusedBeside(dir string) string {
+	if i := slices.IndexFunc(mountPaths, func(p string) bool { return m[p] }); i >= 0 && !m[m.holding(dir)] {
 		return mountPaths[i]
 	}
 	return ""

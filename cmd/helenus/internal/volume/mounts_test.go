@@ -15,6 +15,7 @@ func TestUnusedVolume(t *testing.T) {
 	for text, want := range map[string]string{
 		anonymous:         "",
 		anonymous + named: "/bitnami",
+		line("/io.containerd.grpc.v1.cri/containers/"+strings.Repeat("0f", 32)+"/volumes/a", "/var/lib/cassandra", "ext4") + named: "/bitnami",
 		line("/", "/var/lib/cassandra", "tmpfs") + named:            "/bitnami",
 		line("/srv", "/var/lib", "ext4") + named:                    "",
 		anonymous + line("/srv", "/bitnami/cassandra/conf", "ext4"): "",

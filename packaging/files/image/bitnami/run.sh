@@ -7,7 +7,7 @@ fi
 if pkill -F "$CASSANDRA_PID_FILE" -x helenus 2>/dev/null; then
 	while pgrep -F "$CASSANDRA_PID_FILE" -x helenus >/dev/null 2>&1; do sleep 0.1; done
 fi
-if [ "${ALLOW_EMPTY_PASSWORD:-no}" = no ]; then
+if [ "${ALLOW_EMPTY_PASSWORD:-}" != yes ]; then
 	export CASSANDRA_PASSWORD=${CASSANDRA_PASSWORD-cassandra} # init scripts log in with it
 fi
 VIA_HELENUS_ENTRY_POINT=yes exec "$CASSANDRA_BIN_DIR/cassandra" -f "$@"
