@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -8,13 +9,14 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
-// settingsIntro begins the page of settings, docs/configuration.md.
+// settingsIntro begins the page of settings, docs/configuration.md. The list of sources stands in place of its verb.
 const settingsIntro = "# Configuration\n\n" +
 	"These settings of cassandra.yaml have an effect. `helenus settings` prints this page.\n\n" +
 	"Give a setting in a file (`helenus start --config cassandra.yaml`) or as an environment variable, such as `HELENUS_READ_REQUEST_TIMEOUT=10s` for\n" +
 	"`read_request_timeout`. `helenus start --help` lists the flags. Each flag has an environment variable too, such as `HELENUS_DATA_DIR` for `--data-dir`.\n" +
-	"If a setting is given in several places, this is the order of precedence: flags, `HELENUS_` variables, the `CASSANDRA_` variables of\n" +
-	"Cassandra's container image, and last the file.\n\n" +
+	"If a setting is given in several places, the first of these wins:\n\n%s\n" +
+	"The images make two exceptions below the third rank: [a used volume](containers.md#volumes) keeps its folder, name and tokens, and in the tag `-bitnami`\n" +
+	"[mounted files](containers.md#in-place-of-another-image) win over some variables.\n\n" +
 	"A node starts with the stock cassandra.yaml of 2.2 to 5.0, and logs each [setting without effect](#settings-without-effect).\n" +
 	"With `--strict-config`, the node refuses to start if a setting is unknown to both Helenus and Cassandra. The former names of\n" +
 	"settings still work, and take a plain number in the unit that the name states. In such names, `kb` and `mb` mean KiB and MiB.\n\n" +
@@ -39,7 +41,7 @@ func settingsCommand() *cobra.Command {
 }
 
 func writeSettings(w io.Writer) error {
-	if _, err := io.WriteString(w, settingsIntro); err != nil {
+	if _, err := fmt.Fprintf(w, settingsIntro, listSources()); err != nil {
 		return err
 	}
 	return config.WritePage(w)

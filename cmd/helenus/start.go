@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -83,7 +82,7 @@ func nodeCommand(f *startFlags) *cobra.Command {
 			"--data-dir, and so is every honoured\nsetting of cassandra.yaml, HELENUS_READ_REQUEST_TIMEOUT for read_request_timeout. The variables of " +
 			"Cassandra's\ncontainer image count too: CASSANDRA_CLUSTER_NAME, _SEEDS, _DC, _RACK, _ENDPOINT_SNITCH, _NUM_TOKENS,\n_LISTEN_ADDRESS, " +
 			"_BROADCAST_ADDRESS, _RPC_ADDRESS, _BROADCAST_RPC_ADDRESS, and Bitnami's _USER and _PASSWORD.\nWithout CASSANDRA_RPC_ADDRESS or --listen-address a node serves clients of this machine alone.\n\n" +
-			"The order of precedence is: flags, HELENUS_ variables, CASSANDRA_ variables, and last the file.",
+			"Of these sources of a setting, the first one wins:\n\n" + strings.ReplaceAll(listSources(), "`", ""),
 		Args: cobra.NoArgs,
 	}
 	fs := cmd.Flags()
@@ -221,62 +220,17 @@ func environment(fs *pflag.FlagSet) (settings map[string]string, err error) {
 	return settings, nil
 }
 
-// configure applies the file, the CASSANDRA_ variables, the HELENUS_ variables and the flags. Later ones override
-// earlier ones.
+// configure applies settingSources, and then lets the data folder and the snitch have their say.
 func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slog.Logger) (*config.Config, error) {
-	cfg, dir := config.Default(), ""
-	if f.home != "" {
-		cfg.DataDir = filepath.Join(f.home, "data")
+	s := &settling{cfg: config.Default(), f: f, flags: fs, env: env, log: log}
+	for _, source := range slices.Backward(settingSources) {
+		if err := source.apply(s); err != nil {
+			return nil, err
+		}
 	}
+	cfg, container, dir := s.cfg, s.container, ""
 	if f.configFile != "" {
 		dir = filepath.Dir(f.configFile)
-		warnings, err := cfg.Load(f.configFile, f.strict)
-		if errors.Is(err, os.ErrNotExist) { // a wrong name of the settings file is a mistake in the settings, so the cause is not wrapped
-			return nil, errors.New(err.Error())
-		} else if err != nil {
-			return nil, err
-		}
-		for _, w := range warnings {
-			log.Warn(w)
-		}
-	}
-	cfg.Protections.Set("admin-token-file", fs.Changed("admin-token-file"))
-	for flag, protection := range guardingFlags {
-		variable := envPrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
-		if value, set := os.LookupEnv(variable); set && value == "" && !fs.Changed(flag) {
-			log.Warn(variable + " is empty, and has no effect")
-			cfg.Protections.SetEmpty(protection, variable)
-		}
-	}
-	container, err := image.Apply(cfg, f.image)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range slices.Sorted(maps.Keys(env)) {
-		variable := envPrefix + strings.ToUpper(name)
-		known, err := container.Override(variable, name, env[name])
-		if err != nil {
-			return nil, err
-		}
-		if !known {
-			log.Warn(cmp.Or(config.Ignored(name), "Unknown environment variable "+variable))
-		}
-	}
-	for _, p := range f.properties {
-		known, err := container.Override("-D"+p.name, p.setting, p.value)
-		if err != nil {
-			return nil, err
-		}
-		if !known {
-			log.Warn(cmp.Or(config.Ignored(p.setting), "-D"+p.name+" has no effect: there is no such setting"))
-		}
-	}
-	for _, flag := range slices.Sorted(maps.Keys(settingOf)) {
-		if fs.Changed(flag) {
-			if _, err := container.Override("--"+flag, settingOf[flag], fs.Lookup(flag).Value.String()); err != nil {
-				return nil, err
-			}
-		}
 	}
 	folder, err := container.FindData(f.Memory, f.rejoin)
 	if err != nil {

@@ -66,6 +66,8 @@ func (c changes) cases() map[string][]use {
 			steps("init_files_added_later, which only warns", small.serve, small.having(schema).serve, shell("logged '1.cql has never run'; not loaded")),
 			steps("a folder that was set aside", small.serve, fill, shell("nodetool drain"), small.offline("cd "+home+"; mv data data.old"), small.serve,
 				shell("not loaded; logged 'data.old holds another database'; test ! -L "+home+"/data/commitlog")),
+			steps("clutter in Cassandra's folder", small.at("/bitnami").having(map[string]string{home + "/data/.gitkeep": ""}).serve,
+				shell("not logged 'has data'; not logged 'has none'; test -e /bitnami/cassandra/data/data/metadata.log")),
 			steps("a second node in a folder of its own", small.serve, fill, small.with("HELENUS_DATA_DIR="+home+"/two").serve, shell("not loaded")),
 			steps("a chosen folder above the data", small.serve, fill, small.with("HELENUS_DATA_DIR="+home).serve, hasRows),
 			steps("a copy of the data folder alone", small.serve, fill, small.offline("cd "+home+"; mkdir far; cp -a data far; rm -r data"),

@@ -120,9 +120,6 @@ func (v *Variables) inImage() {
 	for _, s := range bitnamiSettings {
 		v.set(s[0], s[1], v.get(s[0]))
 	}
-	if dir := v.get("DATA_DIR"); dir != "" && !v.keepsFolders(dir) {
-		v.set("DATA_DIR", "data_file_directories", filepath.Join(dir, "data"))
-	}
 	if v.get("ENABLE_REMOTE_CONNECTIONS") != "" && !v.yes("ENABLE_REMOTE_CONNECTIONS") {
 		for _, setting := range []string{"rpc_address", "broadcast_rpc_address", "listen_address", "broadcast_address", "seed_provider"} {
 			v.set("ENABLE_REMOTE_CONNECTIONS", setting, "127.0.0.1")
@@ -147,15 +144,6 @@ func (v *Variables) inImage() {
 	for _, name := range BitnamiOptions {
 		v.read[name] = true
 	}
-}
-
-// keepsFolders reports whether the data folders of cassandra.yaml hold, although CASSANDRA_DATA_DIR is dir.
-func (v *Variables) keepsFolders(dir string) bool {
-	if !ViaEntryPoint() && hasEntries(v.cfg.DataDir) { // a user's own entry point may mean something else by that variable
-		return true
-	}
-	// A mounted file decides, unless the node already has its data in dir.
-	return v.mountedFile && v.cfg.IsSet("data_file_directories") && !hasEntries(dir, "data")
 }
 
 // BitnamiOptions names the environment variables that hold JVM options. Bitnami's image writes these options into cassandra-env.sh.

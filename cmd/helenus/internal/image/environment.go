@@ -9,7 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/firststart"
-	"github.com/helenusdb/helenus/storage/vfs"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/volume"
 )
 
 // EntryVariable is set by the entry points of the images. A user's own entry point gets the same node without it, but does three things
@@ -82,16 +82,6 @@ func (k Kind) Environment(root string, log *slog.Logger) map[string]string {
 				log.Warn("As in Cassandra's image, the node does not run " + file + ", unless HELENUS_INIT_DIR names its folder")
 			}
 		}
-		return set
-	}
-	const dataDir = Prefix + "DATA_DIR"
-	// If Cassandra's default folder already holds data, that is the node's folder, even if the other one has a database too.
-	if hasEntries(root, CassandraHome, "data") {
-		if other := cmp.Or(set[dataDir], os.Getenv(dataDir)); other != "" && !vfs.Same(vfs.OS{}, other, CassandraHome) {
-			log.Warn(other + " is not used, because " + CassandraHome + " has data")
-			set[dataDir] = ""
-			delete(set, Prefix+"ENDPOINT_SNITCH")
-		}
 	}
 	return set
 }
@@ -143,16 +133,16 @@ func bitnamiFolders(string) map[string]string {
 // where one of them keeps its data.
 func volumeDefaults(root string) map[string]string {
 	d := map[string]string{}
-	switch volume := os.Getenv(Prefix + "VOLUME_DIR"); {
+	switch given := os.Getenv(Prefix + "VOLUME_DIR"); {
 	case !ViaEntryPoint(): // a user's own entry point may use those volumes in its own way
-	case volume != "" || exists(root, filepath.Dir(bitnamiVolume)):
-		d["CASSANDRA_DATA_DIR"] = filepath.Join(cmp.Or(volume, bitnamiVolume), "data")
+	case given != "" || exists(root, filepath.Dir(bitnamiVolume)):
+		d["CASSANDRA_DATA_DIR"] = filepath.Join(cmp.Or(given, bitnamiVolume), "data")
 		if !hasMountedFile(root) && !allowsEmptyPassword() {
 			d["CASSANDRA_AUTHENTICATOR"] = "PasswordAuthenticator"
 		}
 	case exists(root, tutorialVolume):
 		d["CASSANDRA_DATA_DIR"] = tutorialVolume
-		if os.Getenv(Prefix+"DC") != "" {
+		if os.Getenv(Prefix+"DC") != "" && !volume.IsUsed(filepath.Join(root, CassandraHome, "data")) { // such a node has its own snitch
 			d["CASSANDRA_ENDPOINT_SNITCH"] = "GossipingPropertyFileSnitch"
 		}
 	}
@@ -161,8 +151,8 @@ func volumeDefaults(root string) map[string]string {
 
 // mountedFolder returns the folder at which a user of Bitnami's image mounts files of settings.
 func mountedFolder() string {
-	volume := cmp.Or(os.Getenv(Prefix+"VOLUME_DIR"), bitnamiVolume)
-	return cmp.Or(os.Getenv(Prefix+"MOUNTED_CONF_DIR"), filepath.Join(volume, "conf"))
+	dir := cmp.Or(os.Getenv(Prefix+"VOLUME_DIR"), bitnamiVolume)
+	return cmp.Or(os.Getenv(Prefix+"MOUNTED_CONF_DIR"), filepath.Join(dir, "conf"))
 }
 
 func hasMountedFile(root string) bool { return exists(root, mountedFolder(), "cassandra.yaml") }

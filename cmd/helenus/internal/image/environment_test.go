@@ -22,7 +22,8 @@ func TestImageEnvironment(t *testing.T) {
 		{"the tag -cassandra", "bitnami/x", "TEST_IN_IMAGE=cassandra", "CASSANDRA_RPC_ADDRESS=0.0.0.0 CASSANDRA_DATA_DIR= HELENUS_INIT_DIR="},
 		{"the tag -bitnami", "", "TEST_IN_IMAGE=bitnami", "CASSANDRA_DATA_DIR=/bitnami/cassandra/data CASSANDRA_LISTEN_ADDRESS=auto"},
 		{"the tag -bitnami with a file", "bitnami/cassandra/conf/cassandra.yaml", "TEST_IN_IMAGE=bitnami", "CASSANDRA_LISTEN_ADDRESS="},
-		{"data from before", "cassandra_data/x var/lib/cassandra/data/metadata.log", "CASSANDRA_DC=a", "CASSANDRA_DATA_DIR= CASSANDRA_ENDPOINT_SNITCH="},
+		{"clutter is no data", "cassandra_data/x var/lib/cassandra/data/.gitkeep", "CASSANDRA_DC=a", "CASSANDRA_ENDPOINT_SNITCH=GossipingPropertyFileSnitch"},
+		{"data from before", "cassandra_data/x var/lib/cassandra/data/manifest.journal", "CASSANDRA_DC=a", "CASSANDRA_ENDPOINT_SNITCH="},
 	} {
 		t.Run(v.name, func(t *testing.T) {
 			root := t.TempDir()

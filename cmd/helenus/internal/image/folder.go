@@ -22,6 +22,7 @@ type Folder struct {
 // FindData sets the data folder of an image's node, once all sources of settings are applied. Unless the node must keep all its files
 // together, a volume at Cassandra's place for the commit log counts as a setting.
 func (v *Variables) FindData(inMemory, together bool) (Folder, error) {
+	v.chooseData()
 	if v.kind == "" || inMemory {
 		return Folder{founder: v.kind}, nil
 	}
@@ -43,6 +44,23 @@ func (v *Variables) FindData(inMemory, together bool) (Folder, error) {
 		v.cfg.CommitlogDir = volume.ChosenLog(path.Clean(dir))
 	}
 	return Folder{Kind(volume.Founder(dir, string(v.kind))), node.SavedIdentity(vfs.OS{}, dir)}, nil
+}
+
+// chooseData decides between the data folder of cassandra.yaml and that of CASSANDRA_DATA_DIR. The first case that applies wins.
+func (v *Variables) chooseData() {
+	if !v.traits.ObeysBitnami {
+		return
+	}
+	given := v.get("DATA_DIR")
+	switch dir := path.Join(given, "data"); {
+	case given == "" || v.overridden["data_file_directories"]:
+	case volume.IsUsed(CassandraHome+"/data") && !vfs.Same(vfs.OS{}, given, CassandraHome):
+		v.warn(given + " is not used, because " + CassandraHome + " has data")
+	case !ViaEntryPoint() && volume.IsUsed(v.cfg.DataDir): // a user's own entry point may mean something else by that variable
+	case v.mountedFile && v.cfg.IsSet("data_file_directories") && !volume.IsUsed(dir):
+	default:
+		v.set("DATA_DIR", "data_file_directories", dir)
+	}
 }
 
 // PrepareFolder makes the data folder ready for the start of a node, and adds to o what the folder needs. The caller calls the result once

@@ -214,6 +214,13 @@ func isNode(dir string) bool {
 	return (node.IsNodeFolder(vfs.OS{}, dir) || exists(path.Join(dir, "manifest.journal"))) && !isVacant(dir)
 }
 
+// IsUsed reports whether a start would find something in dir, be it a node or a stranger's files. A folder that cannot be read is neither
+// used nor vacant.
+func IsUsed(dir string) bool {
+	vacant, err := node.Vacant(vfs.OS{}, dir)
+	return !vacant && !errors.Is(err, fs.ErrPermission)
+}
+
 func isVacant(dir string) bool {
 	vacant, err := node.Vacant(vfs.OS{}, dir)
 	return vacant && err == nil
