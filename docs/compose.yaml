@@ -6,6 +6,7 @@ x-node: &node
     CASSANDRA_CLUSTER_NAME: Compose
     CASSANDRA_SEEDS: node1,node2
     CASSANDRA_PASSWORD:
+    HELENUS_REPLACE_ADDRESS:
     HELENUS_SYSTEM_AUTH_REPLICAS: "3" # logins work while a node is down
 
 services:

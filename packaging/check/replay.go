@@ -71,7 +71,7 @@ func replay(dir, archive string) error {
 		{fmt.Sprint(len(healthChecks)+1, " health checks"), checkHealth}, {"init files", initFiles}, {"an edited cassandra.yaml", editedFile},
 		{"Bitnami's variables and volume", bitnami}, {"the StatefulSet of Kubernetes' tutorial", tutorial},
 		{"docs/compose.yaml", composeFile("")}, {"docs/compose.yaml with a password", composeFile("s3cret")}, {"docs/statefulset.yaml", statefulSet},
-		{"the console", console},
+		{"the console", console}, {"the steps to back up and to replace a node", composeSteps}, {"docs/compose.host.yaml", composeForHost},
 	}))
 }
 
