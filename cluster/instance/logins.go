@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"runtime"
-	"strings"
 	"sync"
 	"time"
 
@@ -85,8 +84,8 @@ func (l *logins) Login(c *server.Conn, token []byte) (user string, err error) {
 	}
 	l.sessions.AuditLogin(c, user, err)
 	// The drivers for Python and C++ take any error at this step for final, and never call the node again. After a closed connection they do.
-	// Helenus's own tools get the error, because a person reads it.
-	if driver := c.Options()[wire.OptionDriverName]; auth.IsUnchecked(err) && driver != "" && !strings.HasPrefix(driver, "Helenus") {
+	// Helenus's own tools ask for the error, because a person reads it.
+	if auth.IsUnchecked(err) && c.Options()[wire.OptionLoginErrors] != "1" {
 		c.Close()
 	}
 	return user, err

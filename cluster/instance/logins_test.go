@@ -157,24 +157,24 @@ func TestLoginWithoutRoles(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		s := startSite(t, 2, withLogins+"credentials_validity: 0ms\n")
 		s.Login("cassandra")
-		login := func(node int, driver, password string) error {
-			_, err := s.Dial(node, client.Options{User: "cassandra", Password: password, Driver: driver})
+		login := func(node int, driver bool, password string) error {
+			_, err := s.Dial(node, client.Options{User: "cassandra", Password: password, LikeDriver: driver})
 			return err
 		}
-		contains(t, login(0, "Python", "wrong"), "and/or password are incorrect")
+		contains(t, login(0, true, "wrong"), "and/or password are incorrect")
 		unchecked := 0
 		for up := range 2 {
 			check(t, s.Nodes[1-up].Kill())
-			if err := login(up, "", "cassandra"); err != nil {
+			if err := login(up, false, "cassandra"); err != nil {
 				unchecked++
 				contains(t, err, "Unable to perform authentication")
-				err = login(up, "Python", "cassandra")
+				err = login(up, true, "cassandra")
 				if _, answered := errors.AsType[*cql.Error](err); answered || err == nil {
 					t.Errorf("a driver gets %v, want a closed connection", err)
 				}
 			}
 			check(t, s.Nodes[1-up].Start(t.Context()))
-			harness.AwaitSuccess(t, func() error { return login(up, "Python", "cassandra") })
+			harness.AwaitSuccess(t, func() error { return login(up, true, "cassandra") })
 		}
 		if unchecked == 0 {
 			t.Error("each node can read the role alone")

@@ -32,6 +32,8 @@ type Options struct {
 	Driver string
 	// ShortPages lets the server end a page before it is full (see wire.OptionShortPages).
 	ShortPages bool
+	// LikeDriver leaves out wire.OptionLoginErrors, which a client with a User sends otherwise.
+	LikeDriver bool
 }
 
 // Conn is a connection to one node. It is not safe for concurrent use. An error from the server is a *cql.Error. After any other error the
@@ -97,6 +99,9 @@ func Start(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 	options := map[string]string{wire.OptionCQLVersion: cmp.Or(o.CQLVersion, "3.0.0")}
 	if o.Driver != "" {
 		options[wire.OptionDriverName] = o.Driver
+	}
+	if o.User != "" && !o.LikeDriver {
+		options[wire.OptionLoginErrors] = "1"
 	}
 	if o.ShortPages {
 		options[wire.OptionShortPages] = "1"

@@ -31,6 +31,8 @@ const (
 	// OptionShortPages is an option of Helenus, which other servers ignore. With the value 1, the client reads until it gets no paging
 	// state. So a page may end early, even without a row, if it has become large or its time runs out among tombstones.
 	OptionShortPages = "HELENUS_SHORT_PAGES"
+	// OptionLoginErrors is another one. With the value 1, the client wants an error for a login that the server cannot check yet.
+	OptionLoginErrors = "HELENUS_LOGIN_ERRORS"
 )
 
 // maxStartupOptions is the maximum number of options in a STARTUP.
