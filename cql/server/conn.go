@@ -42,9 +42,11 @@ type Conn struct {
 	remote netip.AddrPort
 	ctx    context.Context
 	cancel context.CancelFunc
-	// awaited ends with ctx, and also when the client has left. The function "abandon" ends it.
-	awaited context.Context
-	abandon context.CancelFunc
+	// awaited ends with ctx, and also when the client has left. The function endReads ends it.
+	awaited  context.Context
+	endReads context.CancelFunc
+	// abandoned is true once nobody reads the answers. Each request checks it, which is cheaper than asking the context.
+	abandoned atomic.Bool
 	// The field "born" is the time at which the connection was accepted, according to the coarse clock Server.now.
 	born  int64
 	group *address
@@ -237,6 +239,7 @@ func (c *Conn) sendEvent(body []byte) {
 
 // Close closes the connection at once. Running reads stop, the answers of other requests are dropped, and so is the unread input.
 func (c *Conn) Close() {
+	c.abandoned.Store(true)
 	c.cancel()
 	_ = c.net.Close()
 }
@@ -277,7 +280,7 @@ func (c *Conn) end(linger bool) {
 		c.srv.scheduler.Cancel(c.meter.Party().All())
 	}
 	c.flushLast()
-	if linger && !c.isAbandoned() {
+	if linger && !c.abandoned.Load() {
 		c.linger()
 	}
 	c.Close()

@@ -106,7 +106,7 @@ func (c *Conn) Clogged() bool { return c.queued.Load() >= int64(c.srv.limits.Max
 func (c *Conn) admit(r *Request) bool {
 	l, b := &c.srv.limits, &c.srv.budget
 	over := c.overShare()
-	if c.throw && !c.Clogged() && !c.isAbandoned() {
+	if c.throw && !c.Clogged() && !c.abandoned.Load() {
 		r.Error(c.overloadError())
 		r.out = nil
 		r.recycle()

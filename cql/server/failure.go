@@ -31,7 +31,7 @@ type FailureCounter interface {
 func (c *Conn) appendError(dst []byte, f Failure) []byte {
 	at := len(dst)
 	dst = wire.AppendError(dst, f.Version, f.Err)
-	if c.isAbandoned() {
+	if c.abandoned.Load() {
 		return dst
 	}
 	sent := cql.ErrorCode(binary.BigEndian.Uint32(dst[at:]))

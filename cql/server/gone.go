@@ -17,15 +17,17 @@ const (
 	staleInput = 12 * time.Second
 )
 
-// isAbandoned reports whether nobody reads the connection's answers any more.
-func (c *Conn) isAbandoned() bool { return c.awaited.Err() != nil }
+// abandon records that the client has left.
+func (c *Conn) abandon() {
+	c.abandoned.Store(true)
+	c.endReads()
+}
 
 // dropStale closes the connection if its client has left and its remaining input is too old. It reports whether it has. The connection's
 // goroutine calls it before each read and each request.
-func (c *Conn) dropStale() bool {
-	if !c.isAbandoned() {
-		return false
-	}
+func (c *Conn) dropStale() bool { return c.abandoned.Load() && c.closeIfStale() }
+
+func (c *Conn) closeIfStale() bool {
 	// The input may have waited since the last read. If the process was paused during that read, only the system knows its age.
 	if c.waitingSince.IsZero() {
 		c.waitingSince = time.Now().Add(-max(time.Since(c.arrived), silentFor(c.net)))

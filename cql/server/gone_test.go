@@ -75,7 +75,7 @@ func TestInputOfClientThatLeft(t *testing.T) {
 func TestInputAfterReset(t *testing.T) {
 	harness.Need(t, harness.Linux, runtime.GOOS == "linux") // other systems may drop unread bytes at a reset
 	const writes = 500
-	noticed := func(s *Server) { harness.Await(t, "the reset is noticed", s.all()[0].isAbandoned) }
+	noticed := func(s *Server) { harness.Await(t, "the reset is noticed", s.all()[0].abandoned.Load) }
 	if got := sendAndLeave(t, writes, noticed); got != writes {
 		t.Errorf("%d of %d writes were applied", got, writes)
 	}

@@ -82,8 +82,8 @@ func (r *Request) fill(c *Conn, e *wire.Envelope, arrived time.Time, timestamp i
 	r.prefix.Payload = e.Payload
 }
 
-// Abandoned returns an error if the client has left, so that nobody will read the answer.
-func (r *Request) Abandoned() error { return r.conn.awaited.Err() }
+// Abandoned reports whether the client has left, so that nobody will read the answer.
+func (r *Request) Abandoned() bool { return r.conn.abandoned.Load() }
 
 // Context returns the request's context. The context ends when the server closes the connection, or when the request has been answered with a
 // timeout. If Go has moved the request as one that only reads, the context also ends when the client leaves.
@@ -216,11 +216,11 @@ func (r *Request) Error(err error) { r.ErrorOf(nil, err) }
 func (r *Request) ErrorOf(subject any, err error) {
 	e, ok := wire.AsError(err)
 	gone := r.Abandoned()
-	if gone != nil && r.watched != nil && r.watched.watch.Reads {
+	if gone && r.watched != nil && r.watched.watch.Reads {
 		r.conn.cutRead.Store(true)
 	}
 	// An error is not logged if the client's disconnection or an earlier answer has caused it.
-	if !ok && (gone == nil || !errors.Is(err, gone)) && !errors.Is(err, errLate) {
+	if !ok && (!gone || !errors.Is(err, context.Canceled)) && !errors.Is(err, errLate) {
 		r.conn.srv.log.Error("request failed", slog.String("client", r.conn.remote.String()), slog.String("opcode", r.Opcode.String()),
 			slog.String("error", err.Error()))
 	}

@@ -244,7 +244,7 @@ func (c *Conn) write(queue []*wire.Output, last *wire.Output) bool {
 		c.writing += unread(last)
 	}
 	switch {
-	case c.isAbandoned():
+	case c.abandoned.Load():
 	case c.srv.flushLog() != nil:
 		c.Close()
 	case !c.writeQueue(queue):

@@ -166,8 +166,8 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 	}
 	k.takeTimestamp(st)
 	switch {
-	case k.r.Abandoned() != nil && st.onlyReads():
-		k.finish(k.r.Abandoned())
+	case k.r.Abandoned() && st.onlyReads():
+		k.finish(context.Canceled)
 	case k.interception != nil && k.intercepted(st):
 	case k.h.heavy(st) || st.large.has(k.c):
 		k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerLarge(st, prepared, p)) })
