@@ -93,7 +93,7 @@ var cassandraPackages = map[string]string{
 	"cql/server": "transport", "planner/session": "cql3", "planner/exec": "cql3", "storage": "db", "storage/commitlog": "db.commitlog",
 	"storage/compaction": "db.compaction", "storage/internal/index": "index", "storage/sstable": "io.sstable",
 	"storage/archive": "db", "storage/internal/background": "db", "storage/folder": "db", "storage/internal/indexing": "db", "storage/manifest": "db",
-	"storage/counterid": "db", "storage/offline": "db", "storage/stall": "db",
+	"storage/counterid": "db", "storage/logfolder": "db.commitlog", "storage/offline": "db", "storage/stall": "db",
 	"storage/notice": "db", "storage/reading": "db", "storage/savedcache": "db", "storage/snapshot": "db", "storage/table": "db", "storage/transfer": "db",
 }
 
