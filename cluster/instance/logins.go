@@ -85,7 +85,7 @@ func (l *logins) Login(c *server.Conn, token []byte) (user string, err error) {
 	l.sessions.AuditLogin(c, user, err)
 	// The drivers for Python and C++ take any error at this step for final, and never call the node again. After a closed connection they do.
 	// Helenus's own tools ask for the error, because a person reads it.
-	if auth.IsUnchecked(err) && c.Options()[wire.OptionLoginErrors] != "1" {
+	if errors.Is(err, auth.ErrUnchecked) && c.Options()[wire.OptionLoginErrors] != "1" {
 		c.Close()
 	}
 	return user, err

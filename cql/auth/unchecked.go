@@ -1,19 +1,11 @@
 package auth
 
-import (
-	"errors"
-	"strings"
+import "errors"
 
-	"github.com/helenusdb/helenus/cql"
-)
+// ErrUnchecked is the cause of a login that has failed before its credentials were checked, so that it may succeed later.
+var ErrUnchecked = errors.New("the credentials were not checked")
 
-// uncheckedText begins Cassandra's answer to a login whose role cannot be read. The answer has the code of a wrong password.
-const uncheckedText = "Unable to perform authentication: "
-
-func unchecked(cause error) error { return credentials(uncheckedText + cause.Error()) }
-
-// IsUnchecked reports whether a login has failed before its credentials were checked, so that it may succeed later.
-func IsUnchecked(err error) bool {
-	e, ok := errors.AsType[*cql.Error](err)
-	return ok && strings.HasPrefix(e.Message, uncheckedText)
+// unchecked returns Cassandra's answer to a login whose role cannot be read. It has the code of a wrong password.
+func unchecked(reason error) error {
+	return credentials("Unable to perform authentication: " + reason.Error()).Because(ErrUnchecked)
 }

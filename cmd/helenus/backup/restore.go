@@ -76,8 +76,9 @@ func (r *restorer) keepSuperusers(ctx context.Context) error {
 		return nil
 	}
 	var kept admin.Roles
-	switch err := r.cluster.nodes[0].Call(ctx, admin.KeepSuperusersVerb.Name, admin.Nothing{}, &kept); {
-	case err != nil && strings.Contains(err.Error(), "unknown verb"):
+	err := r.cluster.nodes[0].Call(ctx, admin.KeepSuperusersVerb.Name, admin.Nothing{}, &kept)
+	switch refusal, ok := errors.AsType[*admin.Error](err); {
+	case ok && refusal.Kind == admin.KindArgument: // the verb has no arguments, so the node does not know it
 		r.Report.printf("Warning: the cluster has an older version, so the backup may replace the passwords of its superusers")
 	case err != nil:
 		return fmt.Errorf("the cluster's superusers: %w", err)
