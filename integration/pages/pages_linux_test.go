@@ -31,7 +31,7 @@ var here = strings.NewReplacer(
 var onlyParsed = regexp.MustCompile(`^helenus (import|schema convert|migrate .*/|backup (s3|az):|fql (replay|compare)|sstable (scrub|split)|start --data-dir NEW-FOLDER|bench)`)
 
 // notRun are commands of other programs, those for Cassandra, and those that need what an earlier one would have made.
-var notRun = regexp.MustCompile(`^(make|go|docker|helm|kubectl|ccm|medusa|curl|export AWS)\b|# .*Cassandra|KEYSPACE TABLE|cdcrelease|ROLE alice`)
+var notRun = regexp.MustCompile(`^(\w+=\S+ )*(make|go|docker|helm|kubectl|ccm|medusa|curl|export AWS)\b|# .*Cassandra|KEYSPACE TABLE|cdcrelease|ROLE alice`)
 
 var (
 	command = regexp.MustCompile(`^ {4}((?:HELENUS_\w+=\S+ )*(?:helenus|nodetool|cqlsh>?|export|\(umask|make|go|docker|helm|kubectl|ccm|medusa|curl) .*)`)
