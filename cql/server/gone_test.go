@@ -36,6 +36,7 @@ func sendAndLeave(t *testing.T, writes int, meanwhile func(*Server)) int {
 	h := &writer{release: make(chan struct{})}
 	s, addr := start(t, Options{Handler: h, Limits: Limits{MaxConnRequests: 1}})
 	c := connect(t, addr, cql.V4, wire.NoCompression)
+	c.add(int16(writes), wire.OpOptions, 0, nil) // a connection in memory shows that its client has left only when an answer is sent
 	for stream := range writes {
 		c.add(int16(stream), wire.OpQuery, 0, queryBody(cql.V4, "write"))
 	}
@@ -62,8 +63,7 @@ func TestInputOfClientThatLeft(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			harness.Bubble(t, func(t *testing.T) {
-				// A connection in memory shows that its client has left only when an answer is sent, and the next write has begun by then.
-				if got := sendAndLeave(t, writes, c.meanwhile); got != c.want && (c.want != 1 || got > 3) {
+				if got := sendAndLeave(t, writes, c.meanwhile); got != c.want {
 					t.Errorf("%d writes were applied, want %d", got, c.want)
 				}
 			})
