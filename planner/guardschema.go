@@ -41,6 +41,15 @@ func (p *SchemaPlan) Guarded(g *guardrail.Guard) func(*schema.Snapshot, *schema.
 	}
 }
 
+// DropsData reports whether the statement is DROP KEYSPACE or DROP TABLE.
+func (p *SchemaPlan) DropsData() bool {
+	switch p.statement.(type) {
+	case *ast.DropKeyspace, *ast.DropTable:
+		return true
+	}
+	return false
+}
+
 // schemaGuard checks a schema statement. It skips all checks after the first failure, which is in err.
 type schemaGuard struct {
 	*scope

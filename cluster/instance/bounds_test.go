@@ -10,18 +10,6 @@ import (
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
-// TestWarningOfLoginsWithoutPermissions checks that only a node on which each role may do everything says so.
-func TestWarningOfLoginsWithoutPermissions(t *testing.T) {
-	t.Parallel()
-	harness.Bubble(t, func(t *testing.T) {
-		for settings, warns := range map[string]bool{withLogins: true, withLogins + "authorizer: CassandraAuthorizer\n": false} {
-			if log := startSite(t, 1, settings).Logged(); strings.Contains(log, "every role may do everything") != warns {
-				t.Errorf("with %s%s", settings, log)
-			}
-		}
-	})
-}
-
 // TestLargeSearchesTakeTurns has 16 clients search at once, of which a few fit into the memory of requests. It needs real time, so that
 // the searches wait for longer than read_request_timeout.
 func TestLargeSearchesTakeTurns(t *testing.T) {

@@ -313,6 +313,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	r.native.insight.Open(insight.Options{
 		Node: r.Node, Statements: r.native.sessions.Statements(), History: cfg.History, FS: o.FS, Dir: o.Dir, Version: f.Version, Log: r.log,
 		Now: f.Wall, Checker: r.native.sessions.Checker, Server: r.native.server.Load, Errors: r.native.history.Errors,
+		ForgetRoles: r.ForgetRoles,
 	})
 	r.monitor.watch(r.Node)
 	if cfg.AuthReplicas > 0 {

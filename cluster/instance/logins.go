@@ -42,10 +42,6 @@ func startLogins(
 	if !password && !certificate {
 		return nil
 	}
-	if cfg.Authorizer == "AllowAllAuthorizer" {
-		native.log.Warn("Logins are on and permissions are off, so every role may do everything, also change the superuser's password. " +
-			"Set authorizer: CassandraAuthorizer")
-	}
 	native.superuser = cfg.Superuser.Name
 	if native.makesFirstRole = !f.NoDefaultRole || cfg.Superuser.Password != ""; native.makesFirstRole {
 		done, err := roles.EnsureSuperuser(ctx, native.address.Addr().IsLoopback() || f.Insecure || !password)

@@ -80,7 +80,7 @@ func TestCachedCredentials(t *testing.T) {
 func TestCIDRMonitor(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
-		s := startSite(t, 1, withLogins+"cidr_authorizer: {class_name: CassandraCIDRAuthorizer, parameters: {cidr_checks_for_superusers: true}}\n")
+		s := startSite(t, 1, withLogins+"cidr_authorizer: {class_name: CassandraCIDRAuthorizer, parameters: {cidr_authorizer_mode: MONITOR, cidr_checks_for_superusers: true}}\n")
 		s.Tool(0, "updatecidrgroup office 10.0.0.0/8")
 		s.Run(s.Login("cassandra"), "ALTER ROLE cassandra WITH ACCESS FROM CIDRS {'office'}", ping, ping)
 		if n := strings.Count(s.Logged(), "Role cassandra accessed from unauthorized IP 127.0.0.1"); n != 1 {

@@ -295,6 +295,8 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		Backend: n.Backend(), Partitioner: n.Partitioner(), Passwords: passwords, Datacenter: cfg.DC, Log: native.log,
 		Authorize: cfg.Authorizer == "CassandraAuthorizer", Settings: cfg.Access.WithCaches(cfg.Tuning), Datacenters: n.Datacenters,
 		First: access.FirstRole{Name: cfg.Superuser.Name, Password: cfg.Superuser.Password},
+
+		CIDRModeNamed: cfg.CIDRModeNamed, Locked: native.insight.RoleLocked,
 	})
 	rails := &guardrails{Rails: native.controls.rails, node: n}
 	settings := n.Settings.Tuning()

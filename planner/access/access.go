@@ -24,9 +24,13 @@ type Options struct {
 	Partitioner token.Partitioner
 	// Passwords says that roles can have passwords.
 	Passwords bool
-	// Authorize enables permission checks (CassandraAuthorizer). Without it, everybody is allowed everything.
+	// Authorize enables permission checks (CassandraAuthorizer). Without it, only the logins are protected (see allowall.go).
 	Authorize bool
 	auth.Settings
+	// CIDRModeNamed says that the operator has chosen whether CIDR groups are enforced or only monitored.
+	CIDRModeNamed bool
+	// Locked, unless nil, is called after a statement has forbidden another role to log in.
+	Locked func(ctx context.Context, role string)
 	// Datacenter is the name of this node's data center.
 	Datacenter string
 	// Log is the logger. It must not be nil if CheckCIDRs is set.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -57,12 +58,23 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 		})
 	}
 	var rows collector
-	err = anywhere(o.readLevel, func(cl cql.Consistency) error {
+	read := func(cl cql.Consistency) error {
 		opts.Consistency, rows = cl, nil
 		_, err := exec.Select(ctx, o.w, p.plan, &env, &opts, &rows)
 		return err
-	})
+	}
+	if err = anywhere(o.readLevel, read); isUnavailable(err) && o.writesReachBoth() && read(cql.One) == nil {
+		return rows, nil
+	}
 	return rows, err
+}
+
+// writesReachBoth reports whether system_auth has two replicas, and each write needs both. One replica then answers as a quorum would, so a
+// cluster of two nodes keeps its logins while one is down.
+func (o *own) writesReachBoth() bool {
+	r := o.w.Schema().Keyspaces.At("system_auth").Replication
+	quorums := o.writeLevel == cql.EachQuorum || o.writeLevel == cql.Quorum || o.writeLevel == cql.All
+	return quorums && strings.HasSuffix(r["class"], "SimpleStrategy") && r["replication_factor"] == "2"
 }
 
 // This function calls the callback "run" with the consistency level cl. If cl is a local level and this data center has too few replicas,

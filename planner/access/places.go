@@ -16,24 +16,36 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// Admit returns the effective service level of a role. It returns an error if the role may not use this data center, or may not connect
-// from the given address. The zero address stands for a client in this process. A level that cannot be read causes no error: the role
-// keeps the level that was cached last, or gets the default. Source: ClientState.validateLogin.
+// Admit returns the effective service level of a role. It returns an error if the role may no longer log in, may not use this data center,
+// or may not connect from the given address. The zero address stands for a client in this process. A level that cannot be read causes no
+// error: the role keeps the level that was cached last, or gets the default. Source: ClientState.validateLogin.
 func (m *Manager) Admit(ctx context.Context, user string, from netip.Addr) (auth.Level, error) {
 	if m.o.CheckDatacenters || m.o.CheckCIDRs {
 		p, err := m.profiles.get(ctx, user)
 		if err != nil {
 			return auth.Level{}, unreadable(err)
 		}
-		return p.level, m.admitPlace(ctx, p, from)
+		return p.level, cmp.Or(m.admitPlace(ctx, p, from), m.admitLogin(ctx, p, from))
 	}
 	if user != "" {
 		// Without an authorizer, nothing else makes a statement wait for system_auth, so the profile is reloaded before it expires.
 		if p := m.profiles.getOrStale(user, !m.o.Authorize); p != nil {
-			return p.level, nil
+			return p.level, m.admitLogin(ctx, p, from)
 		}
 	}
 	return auth.Level{}, nil
+}
+
+// admitLogin returns an error if a role was locked or dropped after its client had logged in. Deviation: Cassandra goes on serving.
+func (m *Manager) admitLogin(ctx context.Context, p *profile, from netip.Addr) error {
+	if p.canLogin || !from.IsValid() {
+		return nil
+	}
+	// Logins use this cache, which may already know that the role is back.
+	if r, _ := m.credentials.get(ctx, p.name); r != nil && r.CanLogin {
+		return nil
+	}
+	return cql.Unauthorizedf("%s is not permitted to log in", p.name)
 }
 
 func (m *Manager) admitPlace(ctx context.Context, p *profile, from netip.Addr) error {
@@ -109,6 +121,21 @@ func (c *call) checkPlaces(o *ast.RoleOptions) error {
 	return err
 }
 
+// checkEnforced returns an error for a restriction that the node would accept and not enforce, unless the settings ask for just that.
+// Deviation: Cassandra accepts it, except for the data centers in ALTER ROLE.
+func (c *call) checkEnforced(o *ast.RoleOptions) error {
+	switch {
+	case len(o.Datacenters) > 0 && !c.o.CheckDatacenters:
+		return errNoNetworkAuthorizer
+	case len(o.CIDRs) > 0 && !c.o.CIDRModeNamed:
+		return cql.Invalidf("ACCESS FROM CIDRS would not be enforced. Set cidr_authorizer to CassandraCIDRAuthorizer with the parameter " +
+			"cidr_authorizer_mode: ENFORCE, or with MONITOR to only log")
+	}
+	return nil
+}
+
+var errNoNetworkAuthorizer = cql.Invalidf("ACCESS TO DATACENTERS operations not supported by AllowAllNetworkAuthorizer")
+
 func setText(names []string) string { return "[" + strings.Join(cql.HashSetOrder(names), ", ") + "]" }
 
 // storePlaces stores the data centers and CIDR groups to which a CREATE ROLE or ALTER ROLE statement restricts the role.
@@ -120,7 +147,7 @@ func (c *call) storePlaces(st *ast.Role) (err error) {
 		_, err = c.own.ask(c.ctx, "UPDATE system_auth.network_permissions SET dcs = ? WHERE role = ?",
 			types.AppendTexts(nil, o.Datacenters), []byte(auth.RoleNamed(st.Name)))
 	case !created && o.Datacenters != nil:
-		return cql.Invalidf("ACCESS TO DATACENTERS operations not supported by AllowAllNetworkAuthorizer")
+		return errNoNetworkAuthorizer
 	}
 	if err == nil && (created || o.CIDRs != nil) {
 		_, err = c.own.ask(c.ctx, "UPDATE system_auth.cidr_permissions SET cidr_groups = ? WHERE role = ?", types.AppendTexts(nil, o.CIDRs), []byte(st.Name))

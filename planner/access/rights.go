@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/immutable"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/planner"
 )
 
 // role is a row of system_auth.roles.
@@ -206,15 +207,18 @@ func (r *rights) may(p auth.Permission, on auth.Resource) bool {
 }
 
 // Check returns an error if a role lacks a permission that a statement needs. Source: ClientState.ensurePermission.
-func (m *Manager) Check(ctx context.Context, user string, needs []auth.Need) error {
-	if !m.o.Authorize || len(needs) == 0 {
+func (m *Manager) Check(ctx context.Context, user string, plan *planner.Plan) error {
+	if !m.o.Authorize {
+		return m.checkWithoutAuthorizer(ctx, user, plan)
+	}
+	if len(plan.Needs) == 0 {
 		return nil
 	}
 	r, err := m.rightsOf(ctx, user)
 	if err != nil {
 		return unreadable(err)
 	}
-	for _, n := range needs {
+	for _, n := range plan.Needs {
 		if err := r.check(n); err != nil {
 			return err
 		}

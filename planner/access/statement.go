@@ -67,6 +67,9 @@ func (c *call) may(p auth.Permission, on auth.Resource) error {
 	if c.o.Authorize && !c.rights.may(p, on) {
 		return cql.Unauthorizedf("User %s does not have sufficient privileges to perform the requested operation", c.user)
 	}
+	if !c.o.Authorize && c.user != "" && !c.rights.superuser && p != auth.Create && p != auth.Describe {
+		return onlySuperusers("change the logins and memberships of other roles")
+	}
 	return nil
 }
 
@@ -93,6 +96,9 @@ func (c *call) createRole(st *ast.Role) error {
 	}
 	if c.user == "" {
 		return errAnonymous
+	}
+	if err := c.checkEnforced(o); err != nil {
+		return err
 	}
 	if ok, err := c.hasRole(c.ctx, st.Name); ok || err != nil {
 		if ok && !st.If {
@@ -164,6 +170,9 @@ func (c *call) alterRole(st *ast.Role) error {
 		}
 		return err
 	}
+	if err := c.checkEnforced(o); err != nil {
+		return err
+	}
 	if plain {
 		hash, err := hashOf(o)
 		if err != nil {
@@ -179,6 +188,10 @@ func (c *call) alterRole(st *ast.Role) error {
 		_, err = c.own.ask(c.ctx, "UPDATE system_auth.roles SET is_superuser = ?, can_login = ?, salted_hash = ? WHERE role = ?", values...)
 		if err != nil {
 			return err
+		}
+		// A role that locks itself must still get its answer. Admit refuses its further statements.
+		if o.Login != nil && !*o.Login && st.Name != c.user && c.o.Locked != nil {
+			c.o.Locked(c.ctx, st.Name)
 		}
 	}
 	return c.storePlaces(st)

@@ -241,7 +241,7 @@ func (k *call) allowed(ctx context.Context, plan *planner.Plan) error {
 		return err
 	}
 	k.applyLevel(level, plan)
-	if err := k.h.o.Access.Check(ctx, k.c.c.User(), plan.Needs); err != nil {
+	if err := k.h.o.Access.Check(ctx, k.c.c.User(), plan); err != nil {
 		return err
 	}
 	if m := plan.Masks; m != nil {
@@ -252,6 +252,7 @@ func (k *call) allowed(ctx context.Context, plan *planner.Plan) error {
 	if k.opts.Consistency == cql.NodeLocal {
 		return errNodeLocal
 	}
+	k.guardAnonymous(plan)
 	return plan.Guard(k.env.Guard)
 }
 

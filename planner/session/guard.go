@@ -1,8 +1,32 @@
 package session
 
+import "github.com/helenusdb/helenus/planner"
+
 // beginGuard sets the guardrails of a request. As in Cassandra, they only apply to clients that have logged in.
 func (k *call) beginGuard() {
-	if k.env.Guard = nil; k.c.user != "" && k.h.o.Guardrails != nil {
+	if k.env.Guard = nil; k.c.user != "" {
+		k.setGuard()
+	}
+}
+
+// guardAnonymous sets the guardrails for a client without a login, if it drops a keyspace or a table, or truncates a table. Whoever forbids
+// those statements wants to keep the data, also on a node without logins. Deviation: Cassandra exempts such a client.
+func (k *call) guardAnonymous(plan *planner.Plan) {
+	if k.c.user != "" {
+		return
+	}
+	switch body := plan.Body.(type) {
+	case *planner.TruncatePlan:
+		k.setGuard()
+	case *planner.SchemaPlan:
+		if body.DropsData() {
+			k.setGuard()
+		}
+	}
+}
+
+func (k *call) setGuard() {
+	if k.h.o.Guardrails != nil {
 		k.guard = k.h.o.Guardrails.Request(k)
 		k.env.Guard = &k.guard
 	}

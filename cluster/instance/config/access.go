@@ -101,6 +101,7 @@ func setAuthenticator(c *Config, class string, parameters map[string]string) err
 func setCIDRAuthorizer(c *Config, class string, parameters map[string]string) error {
 	a := &c.Access
 	if a.CheckCIDRs = class == "CassandraCIDRAuthorizer"; !a.CheckCIDRs {
+		c.CIDRModeNamed = false
 		return nil
 	}
 	for name, text := range parameters {
@@ -108,6 +109,7 @@ func setCIDRAuthorizer(c *Config, class string, parameters map[string]string) er
 		switch text := strings.ToLower(text); name {
 		case "cidr_authorizer_mode":
 			a.EnforceCIDRs, ok = text == "enforce", text == "enforce" || text == "monitor"
+			c.CIDRModeNamed = true
 		case "cidr_checks_for_superusers":
 			a.SuperuserCIDRs, ok = truths[text]
 		case "cidr_groups_cache_refresh_interval":

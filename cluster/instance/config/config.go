@@ -67,6 +67,7 @@ type Config struct {
 	Console               bool
 	History               bool
 	Access                auth.Settings
+	CIDRModeNamed         bool   // cidr_authorizer has the parameter cidr_authorizer_mode
 	CommitlogSync         string // periodic, batch or group
 	CommitlogSyncPeriod   time.Duration
 	CommitlogGroupWindow  time.Duration

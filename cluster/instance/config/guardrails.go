@@ -74,6 +74,7 @@ func (c *Config) idleGuardrails() (warnings []string) {
 	for _, g := range guardrail.Settings {
 		switch {
 		case c.Guardrails.Get(g) == standard.Get(g) || g.LogsOnly() || g.Rule == guardrail.SSTableIndexes:
+		case g.Rule == guardrail.DropTable || g.Rule == guardrail.DropKeyspace: // these apply to clients without a login too
 		case c.Authenticator == "AllowAllAuthenticator":
 			warnings = append(warnings, g.Name+" does not apply to statements: without an authenticator every client counts as a superuser")
 		}

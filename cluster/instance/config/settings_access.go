@@ -15,7 +15,7 @@ var accessSettings = section{"Who may connect, and do what", []setting{
 			c.Authorizer = class
 			return nil
 		}, "AllowAllAuthorizer", "CassandraAuthorizer")).byDefault("AllowAllAuthorizer").
-		says("`CassandraAuthorizer` enforces permissions. `AllowAllAuthorizer` lets every role do everything."),
+		says("`CassandraAuthorizer` enforces permissions. `AllowAllAuthorizer` lets every role use all data, but only superusers manage logins."),
 	text("superuser_name", func(c *Config) *string { return &c.Superuser.Name }).byDefault("cassandra").
 		says("The name of the first superuser, which a new cluster creates if logins are on."),
 	secret(text("superuser_password", func(c *Config) *string { return &c.Superuser.Password })).

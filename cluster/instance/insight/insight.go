@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -32,6 +33,8 @@ type Options struct {
 	// Server returns the CQL server, or nil while that is off. Errors returns the numbers of errors that clients have got.
 	Server func() *server.Server
 	Errors func() errorcount.Counts
+	// ForgetRoles empties the caches of roles and permissions.
+	ForgetRoles func()
 	// History turns the history on. FS and Dir give its folder, as in history.Options.
 	History bool
 	FS      vfs.FS
@@ -96,9 +99,22 @@ func (s *Service) metrics() history.Metrics {
 	return m
 }
 
-// RoleDropped makes all nodes that answer in time forget the statements of a role.
+// RoleDropped makes all nodes that answer in time close the connections of a role, and forget its statements.
 func (s *Service) RoleDropped(ctx context.Context, name string) {
 	ask[admin.Nothing](ctx, s, question{DroppedRole: name}, time.Second/4)
+}
+
+// RoleLocked makes all nodes that answer in time close the connections of a role.
+func (s *Service) RoleLocked(ctx context.Context, name string) {
+	ask[admin.Nothing](ctx, s, question{LockedRole: name}, time.Second/4)
+}
+
+// disconnect closes the connections of a role. It first empties the caches, because drivers reconnect at once.
+func (s *Service) disconnect(role string) {
+	s.o.ForgetRoles()
+	if srv := s.o.Server(); srv != nil {
+		srv.Disconnect(func(_ netip.AddrPort, user string) bool { return user == role })
+	}
 }
 
 // Verbs returns the handlers of the service's admin verbs.
@@ -121,6 +137,7 @@ type question struct {
 	Files       bool           `json:"files,omitempty"`
 	Profile     *admin.Profile `json:"profile,omitempty"`
 	DroppedRole string         `json:"dropped_role,omitempty"`
+	LockedRole  string         `json:"locked_role,omitempty"`
 	// Known asks for a history.Report with the statements that have run lately in this keyspace. It comes together with Totals, which
 	// earlier versions answer instead.
 	Known string `json:"known,omitempty"`
@@ -157,7 +174,11 @@ func (s *Service) Answer(ctx context.Context, text string) (any, error) {
 		return s.ownFiles(ctx), nil
 	case q.Profile != nil:
 		return ownProfile(ctx, *q.Profile), nil
+	case q.LockedRole != "":
+		s.disconnect(q.LockedRole)
+		return admin.Nothing{}, nil
 	case q.DroppedRole != "":
+		s.disconnect(q.DroppedRole)
 		s.o.Statements.Forget(func(in *statements.Info) bool { return in.Role == q.DroppedRole })
 		s.Note(history.Event{Kind: event.Schema, Subject: q.DroppedRole, Text: "The role " + q.DroppedRole + " was dropped", DroppedRole: q.DroppedRole})
 		return admin.Nothing{}, nil

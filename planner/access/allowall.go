@@ -1,0 +1,49 @@
+package access
+
+import (
+	"context"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/planner"
+)
+
+// Without an authorizer, every role may use all data. The logins are still reserved for superusers, because a role that can read or change
+// them can become any other role. Deviation: Cassandra's AllowAllAuthorizer allows that too.
+
+var rolesTable = auth.Table("system_auth", "roles")
+
+// checkWithoutAuthorizer returns an error if a role that is no superuser reads password hashes or changes system_auth.
+func (m *Manager) checkWithoutAuthorizer(ctx context.Context, user string, plan *planner.Plan) error {
+	if user == "" || !touchesLogins(plan) {
+		return nil
+	}
+	p, err := m.profiles.get(ctx, user)
+	if err != nil {
+		return unreadable(err)
+	}
+	if !p.superuser {
+		return onlySuperusers("read password hashes or change system_auth")
+	}
+	return nil
+}
+
+func touchesLogins(plan *planner.Plan) bool {
+	for _, n := range plan.Needs {
+		switch {
+		case n.Permission != auth.Select:
+			if n.On.Keyspace() == "system_auth" {
+				return true
+			}
+		case n.On == rolesTable:
+			if s, ok := plan.Body.(*planner.SelectPlan); !ok || s.MayReveal("salted_hash") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func onlySuperusers(action string) error {
+	return cql.Unauthorizedf("Only superusers may %s. To grant that to other roles, set authorizer: CassandraAuthorizer", action)
+}
