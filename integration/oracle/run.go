@@ -153,7 +153,15 @@ func (r *Runner) connection(version byte, login string) (*conn, error) {
 // step runs one step and masks the parts of the answer that its directives name.
 func (r *Runner) step(s *Step) ([]string, error) {
 	time.Sleep(s.Wait)
+	key := connKey{cmp.Or(byte(s.Protocol), defaultVersion), s.As}
+	earlier := r.conns[key]
 	lines, err := r.exchange(s)
+	// A server may end the connections of a role that a script has locked or dropped.
+	if err != nil && earlier != nil && s.As != defaultLogin {
+		earlier.close()
+		delete(r.conns, key)
+		return []string{"connection closed"}, nil
+	}
 	if err != nil {
 		return nil, err
 	}
