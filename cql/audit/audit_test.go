@@ -64,6 +64,41 @@ func TestOldFilesGo(t *testing.T) {
 	})
 }
 
+func TestTakenFileIsReplaced(t *testing.T) {
+	for name, c := range map[string]struct {
+		take func(path string) error
+		want []int
+	}{
+		"left alone": {func(string) error { return nil }, []int{1, 2, 3}},
+		"removed":    {os.Remove, []int{2, 3}},
+		"its folder": {func(path string) error { return os.RemoveAll(filepath.Dir(path)) }, []int{2, 3}},
+		"truncated":  {func(path string) error { return os.Truncate(path, 0) }, []int{2, 3}},
+		"replaced": {func(path string) error {
+			return errors.Join(os.Rename(path, path+".old.1"), os.WriteFile(path, nil, 0o600))
+		}, []int{2, 3}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			dir, logged := filepath.Join(t.TempDir(), "log"), new(bytes.Buffer)
+			l, err := OpenQueryLog(options(dir, nil), Env{Log: slog.New(slog.NewTextHandler(logged, nil))})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for i := 1; i <= 3; i++ {
+				l.Add(numbered(i))
+				time.Sleep(2 * flushDelay)
+				if paths, _ := list(dir, queryPrefix); i == 1 {
+					err = c.take(paths[0])
+				}
+			}
+			l.Close()
+			got, unread := readNumbers(dir)
+			if err != nil || unread != nil || !slices.Equal(got, c.want) || strings.Count(logged.String(), "a new one begins") != 3-len(c.want) {
+				t.Errorf("%s: %v, %v, %v, %s", name, got, err, unread, logged)
+			}
+		})
+	}
+}
+
 func TestArchiveAfterCycle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var calls [][]int

@@ -60,9 +60,11 @@ type files struct {
 	o                         Options
 	dir, prefix, suffix, head string
 
-	size   int64
-	began  time.Time
-	key    string // the Encryption.KeyID of the current file
+	size  int64
+	began time.Time
+	key   string // the Encryption.KeyID of the current file
+	// seen describes the current file as the last write has left it. It is nil if the file could not be examined.
+	seen   os.FileInfo
 	rolled chan struct{}
 	stop   context.CancelFunc
 	keeper sync.WaitGroup
@@ -96,6 +98,7 @@ func (f *files) create() error {
 	for at := f.began.UTC(); ; at = at.Add(1) {
 		f.path = filepath.Join(f.dir, f.prefix+at.Format(nameTime)+f.suffix)
 		if err := f.createLocked(); !errors.Is(err, os.ErrExist) {
+			f.seen, _ = os.Stat(f.path)
 			return err
 		}
 	}
@@ -126,11 +129,24 @@ func (f *files) keyID() string {
 	return f.env.Encryption.KeyID()
 }
 
-// Write appends whole records to the log. If the current file is due to roll, or the key has changed, Write closes it first, even if there
-// is nothing to append. After an error the next records go to a new file, so that no record follows a partial one.
+// isTaken reports whether another program has removed, renamed or truncated the current file, as cleanup jobs and logrotate do.
+func (f *files) isTaken() bool {
+	if f.file == nil || f.seen == nil {
+		return false
+	}
+	now, err := os.Stat(f.path)
+	return errors.Is(err, os.ErrNotExist) || err == nil && (!os.SameFile(now, f.seen) || now.Size() < f.seen.Size())
+}
+
+// Write appends whole records to the log. If the current file is due to roll or is taken, or the key has changed, Write closes it first, even
+// if there is nothing to append. After an error the next records go to a new file, so that no record follows a partial one.
 func (f *files) Write(records []byte) (int, error) {
 	cycle := cycles[f.o["roll_cycle"]]
-	if f.size > f.o.number("max_log_size")/8 || !time.Now().Truncate(cycle).Equal(f.began.Truncate(cycle)) || f.key != f.keyID() {
+	taken := len(records) > 0 && f.isTaken()
+	if taken {
+		f.env.Log.Warn("Another program has removed or changed the current log file, so a new one begins", slog.String("file", f.path))
+	}
+	if taken || f.size > f.o.number("max_log_size")/8 || !time.Now().Truncate(cycle).Equal(f.began.Truncate(cycle)) || f.key != f.keyID() {
 		if err := f.finish(); err != nil {
 			f.env.Log.Error("A log file may be incomplete", slog.Any("reason", err))
 		}
@@ -151,6 +167,9 @@ func (f *files) Write(records []byte) (int, error) {
 	if f.size += int64(n); err != nil {
 		return 0, errors.Join(err, f.finish())
 	}
+	if now, err := os.Stat(f.path); err == nil && os.SameFile(now, f.seen) {
+		f.seen = now
+	}
 	return len(records), nil
 }
 
@@ -161,7 +180,7 @@ func (f *files) finish() error {
 	}
 	err := errors.Join(f.file.Sync(), f.file.Close())
 	if f.size == 0 {
-		err = os.Remove(f.path)
+		err = os.RemoveAll(f.path) // unlike Remove, it accepts that the file is gone
 	}
 	f.mu.Lock()
 	f.file = nil
