@@ -179,7 +179,7 @@ func TestFeedStatements(t *testing.T) {
 		run(t, db, keyspace, "CREATE TABLE k.t (k int PRIMARY KEY)", "CREATE MATERIALIZED VIEW k.v AS SELECT * FROM k.t WHERE k IS NOT NULL PRIMARY KEY (k)",
 			"CREATE TABLE k.changefeed (k int PRIMARY KEY)", `create changefeed "F" for k.changefeed with max_lag = 36h and envelope = 'debezium'`,
 			`CREATE CHANGEFEED IF NOT EXISTS "F" FOR k.t`, "DROP CHANGEFEED IF EXISTS g", "ALTER CHANGEFEED IF EXISTS g PAUSE")
-		const want = "CREATE CHANGEFEED \"F\" FOR k.changefeed\n    WITH datacenter = 'datacenter1'\n    AND envelope = 'debezium'\n    AND initial_scan = false\n    AND max_lag = '1d12h';"
+		const want = "CREATE CHANGEFEED \"F\" FOR k.changefeed\n    WITH datacenter = 'datacenter1'\n    AND envelope = 'debezium'\n    AND initial_scan = false\n    AND max_lag = '1d12h'\n    AND expiry = true;"
 		for _, text := range []string{`DESCRIBE CHANGEFEED "F"`, "DESC CHANGEFEEDS", "DESCRIBE SCHEMA"} {
 			if rows, err := query(t, db, text); err != nil || rows[len(rows)-1] != want {
 				t.Errorf("%s: %q, %v", text, rows, err)

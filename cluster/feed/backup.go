@@ -42,6 +42,7 @@ func PlanRestore(s *metadata.State, saved admin.SavedFeed, at Site) (*metadata.F
 	}
 	d := &schema.FeedDef{Action: schema.CreateFeed, Name: saved.Name, Sink: saved.Sink}
 	d.Tables = sliceutil.Map(saved.Tables, func(t [2]string) schema.FeedTable { return schema.FeedTable{Keyspace: t[0], Name: t[1]} })
+	d.With = []schema.Property{{Name: "expiry", Value: "false"}} // a backup has this option only if it is true
 	for name, value := range saved.Options {
 		if table, ok := strings.CutPrefix(name, columnsOf); ok {
 			d.With = append(d.With, schema.Property{Name: "columns", IsMap: true, Keys: []string{table}, Values: []string{value}})

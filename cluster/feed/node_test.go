@@ -132,7 +132,7 @@ func TestAlteredFeedKeepsItsPlace(t *testing.T) {
 
 func TestTimesOfRows(t *testing.T) {
 	follow(t, "commitlog_sync: batch", func(f *follower) {
-		f.run("CREATE TABLE k.t (p int, c int, v int, PRIMARY KEY (p, c)) WITH gc_grace_seconds = 0", "CREATE CHANGEFEED f FOR k.t WITH expiry = true")
+		f.run("CREATE TABLE k.t (p int, c int, v int, PRIMARY KEY (p, c)) WITH gc_grace_seconds = 0", "CREATE CHANGEFEED f FOR k.t")
 		f.expect("{p:1,c:1,v:1}", "INSERT INTO k.t (p, c, v) VALUES (1, 1, 1) USING TTL 15 AND TIMESTAMP 5")
 		f.matches(f.source, `"expires":\d+,"row_expires":\d+,"cluster":"[0-9a-f-]{36}","ts_us":5}`)
 		f.expect("{p:1,c:1,v:1} {p:1,c:2,v:2}", "INSERT INTO k.t (p, c) VALUES (1, 2) USING TIMESTAMP 6", "UPDATE k.t USING TTL 15 AND TIMESTAMP 7 SET v = 2 WHERE p = 1 AND c = 2")

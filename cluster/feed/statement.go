@@ -72,7 +72,8 @@ func Plan(s *metadata.State, d *schema.FeedDef, at Site) (*metadata.FeedChange, 
 func create(s *metadata.State, d *schema.FeedDef, at Site) (*metadata.Feed, error) {
 	f := &metadata.Feed{
 		Name: d.Name, ID: at.NewID, Sink: d.Sink, Envelope: envelope.JSON, MaxLag: defaultMaxLag, Home: at.Self.DC,
-		State: metadata.FeedRunning, Runner: at.Self.ID, Resolved: at.Now.Unix(), Complete: at.Now.Unix(), Memo: new(metadata.FeedMemo),
+		State: metadata.FeedRunning, Runner: at.Self.ID, Resolved: at.Now.Unix(), Complete: at.Now.Unix(), Expired: at.Now.Unix(),
+		Memo: new(metadata.FeedMemo),
 	}
 	switch {
 	case !validName.MatchString(d.Name):
@@ -170,9 +171,7 @@ func Describe(s *metadata.State, f *metadata.Feed) string {
 		}
 		more += "\n    AND columns = {" + strings.Join(p.Keys, ", ") + "}"
 	}
-	if f.Expired != 0 {
-		more += "\n    AND expiry = true"
-	}
+	more += fmt.Sprintf("\n    AND expiry = %t", f.Expired != 0)
 	if f.TopicPrefix != "" {
 		more += "\n    AND topic_prefix = " + quote(f.TopicPrefix)
 	}

@@ -118,6 +118,9 @@ func TestFormats(t *testing.T) {
 		if err := json.Unmarshal(b, &want); err != nil {
 			t.Fatal(err)
 		}
+		if feeds := want["DESCRIBE CHANGEFEEDS"]; v == format.V10 { // that release lacked the option, and the feed must not get its new default
+			feeds[0] = strings.TrimSuffix(feeds[0], "3b") + fmt.Sprintf("%x", "\n    AND expiry = false;")
+		}
 		data := filepath.Join(t.TempDir(), "node")
 		unpack(t, name+".tar.gz", data)
 		for _, when := range []string{"as it was left", "after a restart"} {

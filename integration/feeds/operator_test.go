@@ -31,7 +31,7 @@ func TestRestoredFeedIsPaused(t *testing.T) {
 	t.Parallel()
 	s, store := newSite(t, 1, ""), t.TempDir()
 	s.query(keyspace(1), "CREATE TABLE k.t (k int PRIMARY KEY, v int)", "INSERT INTO k.t (k) VALUES (7)",
-		"CREATE CHANGEFEED f FOR k.t WITH max_lag = 5h AND expiry = true AND columns = {'k.t': ''}")
+		"CREATE CHANGEFEED f FOR k.t WITH max_lag = 5h AND columns = {'k.t': ''}", "CREATE CHANGEFEED archive FOR k.t WITH expiry = false")
 	if out, err := s.helenus("backup " + store + " --host HOST"); err != nil {
 		t.Fatal(err, out)
 	}
@@ -40,6 +40,8 @@ func TestRestoredFeedIsPaused(t *testing.T) {
 	s.says("nodetool -h HOST feeds", "paused", "restored from a backup", "k.t")
 	s.says("nodetool -h HOST checkup", "The change feed f is in the state paused")
 	s.says("cqlsh HOST -f "+s.file("describe.cql", "DESCRIBE CHANGEFEED f;"), "max_lag = '5h'", "expiry = true")
+	s.says("cqlsh HOST -f "+s.file("describe.cql", "DESCRIBE CHANGEFEED archive;"), "expiry = false")
+	s.query("DROP CHANGEFEED archive")
 	s.says(tail, "is paused: it was restored from a backup")
 	s.query("ALTER CHANGEFEED f RESUME")
 	s.says(tail, `{"op":"t"`, `{"op":"r","before":null,"after":{"k":7}`)
