@@ -157,8 +157,8 @@ func (r *Restrictions) isFilter(x *restriction) bool {
 	return len(x.columns) == 1 && r.attachedTo(x) == nil
 }
 
-// Request returns what the replicas are asked for, if so many rows are wanted. It may add a warning.
-func (n *Ranking) Request(env *Env, limit int, warnings *[]string) (*request.Nearest, error) {
+// Request returns what the replicas are asked for, if so many rows are wanted.
+func (n *Ranking) Request(env *Env, limit int) (*request.Nearest, error) {
 	v, unset, err := n.query.Eval(env)
 	switch {
 	case err != nil:
@@ -168,7 +168,7 @@ func (n *Ranking) Request(env *Env, limit int, warnings *[]string) (*request.Nea
 	case v == nil:
 		return nil, cql.Invalidf("Unsupported null value for column %s", n.column.Name)
 	case n.ByWords:
-		words, err := n.words(v, warnings)
+		words, err := n.words(v)
 		return &request.Nearest{Column: n.column, Limit: limit, Words: words}, err
 	}
 	if _, ok := n.Similarity(v, v); n.cosine && !ok {

@@ -3,7 +3,6 @@ package planner
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 
@@ -24,18 +23,17 @@ func ranksWords(orders []ast.Order) bool {
 	return slices.ContainsFunc(orders, func(o ast.Order) bool { return o.BM25 != nil || ranksWords(o.Fused) })
 }
 
-// words analyzes the text of a search. Whatever a person types must not fail, so the result may have no words. A ranking by any word takes
-// as many words as it may, whereas one that needs all words would then find wrong rows.
-func (n *Ranking) words(text []byte, warnings *[]string) (*request.Words, error) {
+// words analyzes the text of a search. Whatever a person types must not fail, so the result may have no words.
+func (n *Ranking) words(text []byte) (*request.Words, error) {
 	if n.all {
 		f, err := analyzedFilter(n.Index, 0, text)
 		return &request.Words{List: f.Values, All: true}, err
 	}
-	list := n.Index.SearchTerms(text[:min(len(text), maxIndexed)])
-	if len(list) > schema.MaxSearchTerms || len(text) > maxIndexed {
-		*warnings = append(*warnings, fmt.Sprintf("BM25 uses at most %d different words from the first 64 KiB of a text", schema.MaxSearchTerms))
+	list := n.Index.SearchTerms(text, schema.MaxRankedTerms)
+	if len(list) > schema.MaxRankedTerms {
+		return nil, cql.Invalidf("A ranking by column %s may have at most %d different words", n.column.Name, schema.MaxRankedTerms)
 	}
-	return &request.Words{List: list[:min(len(list), schema.MaxSearchTerms)]}, nil
+	return &request.Words{List: list}, nil
 }
 
 // repeat is a call of BM25 or ANN outside of ORDER BY. It stands for the ranking that has the same query, which is known only once the values

@@ -128,8 +128,6 @@ func TestScoresOfEachRanking(t *testing.T) {
 				t.Errorf("%s gives %v, want %s", statement, got, want)
 			}
 		}
-		pasted := m.Run(m.conn, "SELECT c FROM ks.t ORDER BY BM25(body, 'fox "+fmt.Sprint(m.Perm(20000))+"') LIMIT 5")
-		contains(t, pasted.Warnings, "at most 256 different words")
 		if text := m.Run(m.conn, "DROP INDEX ks.body", wordsIndex); text.Warnings != nil {
 			t.Errorf("an index of words warns: %v", text.Warnings)
 		}

@@ -53,3 +53,15 @@ func TestBriefsBesideEarlierRelease(t *testing.T) {
 		harness.Await(t, "both take them after the upgrade", gs.TakeBriefs)
 	})
 }
+
+// TestManyWordsBesideEarlierRelease lets one node gossip as the releases do that rank by at most 256 words.
+func TestManyWordsBesideEarlierRelease(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		nodes := openRing(t, 2)
+		gs := nodes[0].Gossiper
+		nodes[1].peers.Gossip.Set(gossip.PagingForms, "cassandra searches short briefs")
+		harness.Await(t, "the earlier release is noticed", func() bool { return !gs.TakeManyWords() })
+		nodes[1].Gossiper.GossipStates()
+		harness.Await(t, "both take them after the upgrade", gs.TakeManyWords)
+	})
+}

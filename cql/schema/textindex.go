@@ -13,6 +13,8 @@ import (
 const (
 	// MaxSearchTerms limits the different terms of a text search, because each of them costs a lookup in each SSTable.
 	MaxSearchTerms = 256
+	// MaxRankedTerms is the limit for a ranking by any word, whose query may be a whole document. A novel has about as many different words.
+	MaxRankedTerms = 8192
 	// chainFormat is the first format version that has other analyzers than STANDARD.
 	chainFormat = 12
 
@@ -29,11 +31,11 @@ func (x *Index) Ranks() bool {
 	return x != nil && x.Attached != nil && x.Analysis.Splits() && x.Column.Kind == Regular && x.Column.Type.IsString()
 }
 
-// SearchTerms returns the different terms of a search, in order. It stops when it has found more than MaxSearchTerms.
-func (x *Index) SearchTerms(text []byte) (list [][]byte) {
+// SearchTerms returns the different terms of a search, in order. It stops when it has found more than "limit".
+func (x *Index) SearchTerms(text []byte, limit int) (list [][]byte) {
 	for term := range cmp.Or(x.ofQueries, x.Analysis).Terms(text) {
 		if i, found := slices.BinarySearchFunc(list, term, bytes.Compare); !found {
-			if list = slices.Insert(list, i, term); len(list) > MaxSearchTerms {
+			if list = slices.Insert(list, i, term); len(list) > limit {
 				break
 			}
 		}

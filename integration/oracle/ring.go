@@ -21,9 +21,6 @@ var Rings = []Ring{
 
 var oneCopy = regexp.MustCompile(`('replication_factor'\s*:\s*)'?1'?`)
 
-// aboutLevel begins a warning about vector searches at levels other than ONE. The recordings, made at ONE, lack it.
-const aboutLevel = "warning Top-K queries can only be run with consistency level"
-
 // Run runs a script on the node at address and compares the answers with the recorded ones. It ignores differences that
 // come from the number of nodes or replicas.
 func (g Ring) Run(address string, s *Script, want []Answer, deviations []*Deviation) ([]Difference, error) {
@@ -38,9 +35,6 @@ func (g Ring) Run(address string, s *Script, want []Answer, deviations []*Deviat
 	got, failed := r.Run(s)
 	for i := range got {
 		got[i].Title = titles[i] // the recording has the original statement
-		got[i].Lines = slices.DeleteFunc(got[i].Lines, func(line string) bool {
-			return strings.HasPrefix(line, aboutLevel) && i < len(want) && !slices.Contains(want[i].Lines, line)
-		})
 	}
 	diffs, err := Compare(s.Name, want, got, deviations)
 	if err == nil {

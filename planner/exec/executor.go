@@ -76,6 +76,8 @@ type Peers interface {
 	CheckSearches() error
 	// TakeBriefs reports whether all other nodes can serve request.Nearest.Brief, and rank the rows of several partitions in one read.
 	TakeBriefs() bool
+	// TakeManyWords reports whether all other nodes can rank by more than schema.MaxSearchTerms words.
+	TakeManyWords() bool
 }
 
 // KeySampler learns the partition key of a statement that reads or writes one partition. The key is valid only during the call.

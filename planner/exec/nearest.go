@@ -21,30 +21,20 @@ import (
 // maxNearest is the maximum LIMIT of a ranked search. Source: CassandraRelevantProperties.SAI_VECTOR_SEARCH_MAX_TOP_K.
 const maxNearest = 1000
 
-// search validates a ranked search, evaluates its queries, and returns the consistency level to use. A ranked search does not support
-// paging, and reads from a single replica. Source: SelectStatement.execute.
-func (s *selecting) search(warnings *[]string) (cql.Consistency, error) {
-	cl := s.opts.Consistency
-	switch {
+// search validates a ranked search, and evaluates its queries. A ranked search does not support paging. Source: SelectStatement.execute.
+// Deviation: Cassandra lowers the consistency level to ONE, and so returns rows whose deletion it has acknowledged.
+func (s *selecting) search(warnings *[]string) error {
+	switch cl := s.opts.Consistency; {
 	case s.limit == noLimit:
-		return cl, cql.Invalidf("Top-K queries must have a limit specified and the limit must be less than the query page size")
+		return cql.Invalidf("Top-K queries must have a limit specified and the limit must be less than the query page size")
 	case s.limit > maxNearest:
 		name := "ANN OF"
 		if s.plan.Nearest.ByWords() {
 			name = "BM25"
 		}
-		return cl, cql.Invalidf("Use of %s in an ORDER BY clause requires a LIMIT that is not greater than %d. LIMIT was %d", name, maxNearest, s.limit)
+		return cql.Invalidf("Use of %s in an ORDER BY clause requires a LIMIT that is not greater than %d. LIMIT was %d", name, maxNearest, s.limit)
 	case cl.IsSerial():
-		return cl, cql.Invalidf("Top-K queries can only be run with consistency level ONE/LOCAL_ONE. Consistency level %s was used.", cl)
-	}
-	if cl != cql.One && cl != cql.LocalOne && cl != cql.NodeLocal {
-		low := cql.One
-		if cl == cql.LocalQuorum {
-			low = cql.LocalOne
-		}
-		*warnings = append(*warnings, fmt.Sprintf("Top-K queries can only be run with consistency level ONE / LOCAL_ONE / NODE_LOCAL. "+
-			"Consistency level %s was requested. Downgrading the consistency level to %s.", cl, low))
-		cl = low
+		return cql.Invalidf("Top-K queries can only be run with consistency level ONE/LOCAL_ONE. Consistency level %s was used.", cl)
 	}
 	if n := s.opts.PageSize; n > 0 && n < s.limit {
 		*warnings = append(*warnings, fmt.Sprintf("Top-K queries do not support paging and the page size is set to %d, which is less than LIMIT %d. "+
@@ -56,15 +46,19 @@ func (s *selecting) search(warnings *[]string) (cql.Consistency, error) {
 		depth = max(depth, fusedDepth)
 	}
 	for _, n := range s.plan.Nearest.Lists {
-		asked, err := n.Request(s.env, depth, warnings)
+		asked, err := n.Request(s.env, depth)
 		if err != nil {
-			return cl, err
+			return err
 		}
-		s.lists = append(s.lists, rankedList{Ranking: n, asked: asked})
+		if w := asked.Words; w != nil && len(w.List) > schema.MaxSearchTerms && s.opts.Peers != nil && !s.opts.Peers.TakeManyWords() {
+			w.List = w.List[:schema.MaxSearchTerms]
+			*warnings = append(*warnings, fmt.Sprintf("BM25 uses at most %d different words while a node runs an earlier version", len(w.List)))
+		}
+		s.lists = append(s.lists, rankedList{Ranking: n, asked: asked, depth: depth})
 	}
 	var err error
 	s.shown, err = s.plan.Nearest.Repeated(s.env)
-	return cl, err
+	return err
 }
 
 // RRF takes at least fusedDepth rows of each ranking. A row gets 1 / (fusedOffset + its rank) from each ranking that has it. Source: Cormack,
@@ -78,12 +72,16 @@ const (
 	briefTries = 2
 	// mostTogether limits the reads that are under way at once.
 	mostTogether = 64
+	// mostOutdated limits the outdated rows that a search looks past. Source: the default of cached_rows_fail_threshold.
+	mostOutdated = 32_000
 )
 
 // rankedList is one ranking during an execution.
 type rankedList struct {
 	*planner.Ranking
 	asked *request.Nearest
+	// depth is the number of rows that the ranking needs. asked.Limit is higher once the replicas have sent outdated rows.
+	depth int
 	// best holds the best rows so far, in order. Rows with equal scores stay in the order of the reads.
 	best []rankedRow
 	// scorer is nil until a text has been scored, because the statistics arrive with the first rows.
@@ -140,6 +138,12 @@ func (s *selecting) rank(ctx context.Context, x Reader, cl cql.Consistency) erro
 		if err != nil {
 			return err
 		}
+		if again, err := s.deepen(); err != nil {
+			return err
+		} else if again {
+			s.kept.Rewind(mark)
+			continue
+		}
 		best, whole := s.fuse(), true
 		if !onlyKeys && slices.ContainsFunc(s.lists, func(l rankedList) bool { return l.asked.Brief }) {
 			if whole, err = s.complete(ctx, x, cl, best); err != nil {
@@ -153,10 +157,25 @@ func (s *selecting) rank(ctx context.Context, x Reader, cl cql.Consistency) erro
 	}
 }
 
-// wantsBriefs reports whether briefs are possible and cheaper than whole rows. A transactional table may be read at QUORUM, which needs the
-// rows to compare them.
+// deepen asks for more rows in each ranking whose outdated rows may have displaced some of the best ones. It reports whether the search must
+// be made again.
+func (s *selecting) deepen() (again bool, err error) {
+	for _, l := range s.lists {
+		switch outdated := l.asked.Outdated; {
+		case l.asked.Limit-outdated >= l.depth:
+		case outdated > mostOutdated:
+			return false, &cql.Error{Code: cql.CodeOverloaded, Message: fmt.Sprintf(
+				"The replicas of %s.%s disagree on more than %d of the best rows. Repair the table", s.table.Keyspace, s.table.Name, mostOutdated)}
+		default:
+			l.asked.Limit, again = l.depth+2*outdated, true
+		}
+	}
+	return again, nil
+}
+
+// wantsBriefs reports whether briefs are possible and cheaper than whole rows.
 func (s *selecting) wantsBriefs(onlyKeys bool) bool {
-	if s.table.Transactional() || s.ownFilters != nil || slices.ContainsFunc(s.lists, func(l rankedList) bool { return l.asked.Column.Kind != schema.Regular }) {
+	if s.ownFilters != nil || slices.ContainsFunc(s.lists, func(l rankedList) bool { return l.asked.Column.Kind != schema.Regular }) {
 		return false
 	}
 	return onlyKeys || s.lists[0].ByWords || s.lists[0].asked.Limit > fewVectors
@@ -167,7 +186,7 @@ func (s *selecting) wantsBriefs(onlyKeys bool) bool {
 func (s *selecting) searches(brief, together bool) (reads []*request.Read, of []int) {
 	for i := range s.lists {
 		l := &s.lists[i]
-		if l.best, l.asked.Brief = nil, brief; l.ByWords && len(l.asked.Words.List) == 0 {
+		if l.best, l.asked.Brief, l.asked.Outdated = nil, brief, 0; l.ByWords && len(l.asked.Words.List) == 0 {
 			continue
 		}
 		keys := [][][]byte{s.read.Keys}
@@ -231,7 +250,7 @@ func (s *selecting) offer(list int, it row.Iterator, r *row.Row) (err error) {
 		value = s.in.Values[l.Input]
 	}
 	score, ok := l.score(value, l.asked.Brief)
-	at, limit := sort.Search(len(l.best), func(i int) bool { return l.best[i].score < float64(score) }), l.asked.Limit
+	at, limit := sort.Search(len(l.best), func(i int) bool { return l.best[i].score < float64(score) }), l.depth
 	if !ok || at == limit {
 		return nil
 	}

@@ -19,6 +19,7 @@ func (earlierPeers) TakeCassandraPages() bool { return false }
 func (earlierPeers) TakeShortPages() bool     { return false }
 func (earlierPeers) CheckSearches() error     { return nil }
 func (earlierPeers) TakeBriefs() bool         { return false }
+func (earlierPeers) TakeManyWords() bool      { return false }
 
 // pageNode returns a node with a table that needs several pages, and the state after the first of them in the own form.
 func pageNode(t testing.TB) (*testNode, []byte) {

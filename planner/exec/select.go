@@ -195,7 +195,7 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 		}
 	}
 	if s.plan.Nearest != nil {
-		if cl, err = s.search(&res.Warnings); err != nil {
+		if err := s.search(&res.Warnings); err != nil {
 			return res, err
 		}
 	}

@@ -86,6 +86,9 @@ func (q *wordQuery) areShort(texts int) bool {
 func (q *wordQuery) bestTexts(l *Leaders, rows Rows) (ok bool, err error) {
 	q.judge = l.judge.(*textJudge)
 	defer func() { q.judge.known = nil }() // its memory is charged to this search
+	if err := q.paid.Take(listBytes * len(q.judge.Weights)); err != nil {
+		return false, err
+	}
 	q.wordSearch = newWordSearch(q.judge.Weights, q.read.Words().All)
 	defer q.release()
 	list := sliceutil.Map(q.views, q.rankView)

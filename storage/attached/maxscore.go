@@ -6,12 +6,16 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
 // stride is the number of ids that a wordSearch scores together.
 const stride = 4096
+
+// listBytes is the memory that a wordSearch allocates for each word when it begins.
+const listBytes = 16 * blockTexts
 
 // wordSearch finds the texts with the highest scores in a memtable or a file, by the algorithm MaxScore (Turtle and Flood). For each stride of
 // ids, it picks the weakest words, which even together cannot lift a text among the best so far. It reads only the lists of the other words,
@@ -50,15 +54,17 @@ func newWordSearch(weights []request.Weight, all bool) *wordSearch {
 }
 
 func (w *wordSearch) release() {
-	clear(w.lists)
+	if clear(w.lists); len(w.lists) > schema.MaxSearchTerms { // the pool's memory is charged to nobody
+		w.lists, w.sorted = nil, nil
+	}
 	if w.lengths, w.take = (lengthReader{}), nil; w.touched == [stride / 64]uint64{} { // else a damaged file has interrupted a stride
 		wordSearches.Put(w)
 	}
 }
 
-// memory returns the size of the buffers in bytes.
+// memory returns the size of the buffers in bytes, without listBytes.
 func (w *wordSearch) memory() int {
-	return 24*stride + cap(w.lengths.run) + sliceutil.Sum(w.sorted, func(p *postings) int { return 16*blockTexts + cap(p.heads.run) + cap(p.data.run) })
+	return 24*stride + cap(w.lengths.run) + sliceutil.Sum(w.sorted, func(p *postings) int { return cap(p.heads.run) + cap(p.data.run) })
 }
 
 // score passes the good texts among the ids [from, to) to w.take, in order. The range is at most a stride long.

@@ -23,7 +23,7 @@ const (
 // Analyzed returns a filter for a text search with the index x. The index's analyzer splits the text into terms, and a row matches if the
 // indexed column has all these terms.
 func Analyzed(x *schema.Index, how Matcher, text []byte) Filter {
-	return Filter{Column: x.Column, Op: OpAnalyzed, Key: append([]byte{byte(how)}, x.Name...), Values: x.SearchTerms(text)}
+	return Filter{Column: x.Column, Op: OpAnalyzed, Key: append([]byte{byte(how)}, x.Name...), Values: x.SearchTerms(text, schema.MaxSearchTerms)}
 }
 
 // Matcher returns the index and the Matcher that were passed to the function Analyzed to create the filter. The index is nil if it has

@@ -338,7 +338,7 @@ func (d *readDecoder) nearest(r *Read) {
 }
 
 func (d *readDecoder) words(r *Read) {
-	w := &Words{All: d.Byte() == 1, List: d.Values(nil, schema.MaxSearchTerms)}
+	w := &Words{All: d.Byte() == 1, List: d.Values(nil, schema.MaxRankedTerms)}
 	if r.Nearest == nil || r.Nearest.Limit == 0 || len(w.List) == 0 {
 		d.Fail()
 		return

@@ -148,6 +148,9 @@ type Nearest struct {
 	// Brief asks for rows that have only a cell of Column, whose value is replaced by a brief: what it takes to score the row. For a vector,
 	// that is its similarity as a float. For a text, see AppendBrief. A reader that can only return whole rows clears this field.
 	Brief bool
+	// Outdated is set by a reader that compares several replicas, and is complete when its last row has been read. It counts the rows that
+	// a replica has ranked among its best, although another replica has their deletion or a newer value. Each may have displaced a better row.
+	Outdated int
 }
 
 // RepairState selects data by whether a repair has marked them as present on all replicas.

@@ -101,7 +101,7 @@ func (s *Statistics) Take(reply []byte, weight float64) ([]byte, error) {
 // exactly the same score. A search relies on that to break ties.
 type Points int64
 
-// onePoint leaves room for the sum of schema.MaxSearchTerms weights.
+// onePoint leaves room for the sum of schema.MaxRankedTerms weights.
 const onePoint = 1 << 44
 
 // Score returns the score that clients see, and by which rows are ordered.

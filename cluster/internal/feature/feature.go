@@ -32,6 +32,8 @@ var (
 	// Briefs are ranked reads that return only keys and scores, or that search several partitions. While a peer lacks them, replicas send
 	// whole rows, and each partition is searched by a read of its own.
 	Briefs = &Feature{announced: true}
+	// ManyWords are rankings by more than 256 words. While a peer lacks them, a ranking ignores the further words, and warns.
+	ManyWords = &Feature{announced: true}
 	// ShortPages are the paging states that only a page among tombstones has. While a peer lacks them, such a page is filled instead.
 	ShortPages = &Feature{announced: true}
 

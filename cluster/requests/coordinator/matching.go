@@ -30,11 +30,7 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 		terms = append([]request.Filter{term}, terms...)
 	}
 	layout := row.NewLayout(rd.Table)
-	alone := p.BlockFor(cl, c.self.DC) == 1
-	if rd.Nearest != nil {
-		return c.readRanked(ctx, p, rd, cl, alone), nil
-	}
-	if alone {
+	if p.BlockFor(cl, c.self.DC) == 1 {
 		return row.LiveFilter(merge.Rows(ctx, layout, c.newSearch(ctx, p, rd, cl, pause)), rd.Table, rd.Now), nil
 	}
 	loose, ofRows := candidates(rd)

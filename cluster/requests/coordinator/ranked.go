@@ -3,6 +3,7 @@ package coordinator
 import (
 	"cmp"
 	"context"
+	"hash/maphash"
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -13,9 +14,17 @@ import (
 )
 
 // readRanked reads the best rows of each replica. The replicas apply all filters, because their best rows might otherwise all be dropped
-// here. It sends the requests at once, so that the searches of a hybrid statement share one round trip. The read must be a clone. "alone" says
-// that one replica of each range is enough.
-func (c *Coordinator) readRanked(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency, alone bool) row.Iterator {
+// here. It sends the requests at once, so that the searches of a hybrid statement share one round trip. Above ONE, each row that the
+// replicas did not all find with the same cells is read again.
+func (c *Coordinator) readRanked(ctx context.Context, p *ring.Placement, asked *request.Read, cl cql.Consistency) (row.Iterator, error) {
+	alone := p.BlockFor(cl, c.self.DC) == 1
+	if !alone { // only whole rows can be compared
+		asked.Nearest.Brief = false
+	}
+	rd, err := asked.Clone() // requests to replicas and read repairs may outlive the iterator
+	if err != nil {
+		return nil, err
+	}
 	if rd.Words() != nil && len(rd.Keys) != 1 { // each replica ranks by its own statistics, which differ a little from those of the table
 		rd.Nearest.Limit += max(rd.Nearest.Limit, 10)
 	}
@@ -26,11 +35,56 @@ func (c *Coordinator) readRanked(ctx context.Context, p *ring.Placement, rd *req
 	}
 	found := c.newSearch(ctx, p, rd, cl, nil)
 	found.ask(false)
-	var rows row.Source = found
-	if !alone {
-		rows = &verified{found: found, rd: rd, ofRows: true}
+	matches := func(rows row.Source) row.Iterator {
+		return request.Matching(row.LiveFilter(merge.Rows(ctx, c.layoutOf(rd.Table), rows), rd.Table, rd.Now), rd, retested)
 	}
-	return request.Matching(row.LiveFilter(merge.Rows(ctx, c.layoutOf(rd.Table), rows), rd.Table, rd.Now), rd, retested)
+	if alone {
+		return matches(found), nil
+	}
+	counter := &outdatedCounter{asked: asked.Nearest, unconfirmed: map[uint64]bool{}, seed: maphash.MakeSeed()}
+	counter.Iterator = matches(&verified{found: found, rd: rd, ofRows: true, doubt: counter.doubt})
+	return counter, nil
+}
+
+// outdatedCounter passes on the rows of a ranked search, and keeps request.Nearest.Outdated up to date. A row that is read again counts as
+// outdated until it comes back with the value by which it was ranked.
+type outdatedCounter struct {
+	row.Iterator
+	asked *request.Nearest
+	// unconfirmed holds a hash of the primary key and the ranked value of each row that counts as outdated.
+	unconfirmed map[uint64]bool
+	seed        maphash.Seed
+	buf         []byte
+}
+
+func (o *outdatedCounter) hash(key []byte, r *row.Row) uint64 {
+	var value []byte
+	if c := r.Cell(o.asked.Column.ID); c != nil {
+		value = c.Value
+	}
+	o.buf = row.AppendValues(row.AppendValues(o.buf[:0], [][]byte{key, value}), r.Clustering)
+	return maphash.Bytes(o.seed, o.buf)
+}
+
+// doubt notes a row that is about to be read again.
+func (o *outdatedCounter) doubt(key []byte, r *row.Row) {
+	if h := o.hash(key, r); !o.unconfirmed[h] {
+		o.unconfirmed[h] = true
+		o.asked.Outdated++
+	}
+}
+
+// NextRow implements row.Iterator.
+func (o *outdatedCounter) NextRow() *row.Row {
+	r := o.Iterator.NextRow()
+	if r == nil || len(o.unconfirmed) == 0 {
+		return r
+	}
+	if h := o.hash(o.Key(), r); o.unconfirmed[h] {
+		delete(o.unconfirmed, h)
+		o.asked.Outdated--
+	}
+	return r
 }
 
 // replyMatches appends a replica's reply to AskMatches. For a ranking by words, the replica's statistics follow the rows.

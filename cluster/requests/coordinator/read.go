@@ -36,15 +36,18 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 		}
 		return c.LocalRows(it, rd, cl), nil
 	}
+	if rd.Nearest != nil {
+		return c.readRanked(ctx, p, rd, cl)
+	}
 	scratch, pause := rd.Scratch, rd.Pause
 	// The read is cloned, because requests to replicas and read repairs may outlive the iterator.
 	if rd, err = rd.Clone(); err != nil {
 		return nil, err
 	}
-	if rd.InShares = !rd.ByName() && rd.Nearest == nil; pause != nil {
+	if rd.InShares = !rd.ByName(); pause != nil {
 		pause.Share = c.store.TombstoneShare()
 	}
-	if len(rd.Filter) > 0 || rd.Index != nil || rd.Nearest != nil {
+	if len(rd.Filter) > 0 || rd.Index != nil {
 		if cl.IsSerial() && rd.Keys != nil {
 			if err := c.finishRounds(ctx, p, rd, cl); err != nil {
 				return nil, err

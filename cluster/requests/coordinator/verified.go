@@ -17,6 +17,8 @@ type verified struct {
 	rd    *request.Read
 	// ofRows is set if the candidates are single rows rather than whole partitions.
 	ofRows bool
+	// doubt, unless nil, is told each single row that is read again, as the search has found it.
+	doubt func(key []byte, r *row.Row)
 	// resumed is the key of the partition inside which this page begins. It is nil once that partition has been read.
 	resumed []byte
 	// early holds second reads that were sent in advance, by partition. A partition needs a second read if the replicas disagreed on it.
@@ -88,7 +90,7 @@ func (v *verified) askEarly(p *answer.Partition) {
 	}
 	one := v.readOf(p.Key, nil)
 	if v.ofRows {
-		one.Slices = v.slicesOf(p.Items)
+		one.Slices = v.slicesOf(p.Key, p.Items)
 	}
 	v.early[p] = v.scanOf(one)
 	v.early[p].ask(true)
@@ -111,13 +113,17 @@ func (v *verified) readOf(key []byte, last [][]byte) *request.Read {
 	return &one
 }
 
-// slicesOf returns candidate rows as slices, in stored order.
-func (v *verified) slicesOf(rows []row.Unfiltered) []row.Slice {
+// slicesOf returns the slices with which some candidate rows of a partition are read again, in stored order.
+func (v *verified) slicesOf(key []byte, rows []row.Unfiltered) []row.Slice {
 	out := make([]row.Slice, 0, len(rows))
 	for _, u := range rows {
-		if u.Row != nil {
-			b := row.Bound{Values: u.Row.Clustering, Inclusive: true}
-			out = append(out, row.Slice{Start: b, End: b})
+		if u.Row == nil {
+			continue
+		}
+		b := row.Bound{Values: u.Row.Clustering, Inclusive: true}
+		out = append(out, row.Slice{Start: b, End: b})
+		if v.doubt != nil {
+			v.doubt(key, u.Row)
 		}
 	}
 	if v.rd.Reversed {
@@ -172,7 +178,7 @@ func (r *verifiedRows) more() *row.Partition {
 		}
 		one := r.v.readOf(r.key, last)
 		if r.ended = !r.v.ofRows; r.v.ofRows {
-			if one.Slices = r.v.slicesOf(r.next()); len(one.Slices) == 0 || r.v.err != nil {
+			if one.Slices = r.v.slicesOf(r.key, r.next()); len(one.Slices) == 0 || r.v.err != nil {
 				r.ended = true
 				return nil
 			}

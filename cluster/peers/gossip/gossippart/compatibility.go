@@ -120,6 +120,12 @@ const briefsWord = "briefs"
 // TakeBriefs implements exec.Peers. A node of which nothing has been heard does not count, because no read is sent to it.
 func (gs *Gossiper) TakeBriefs() bool { return gs.lacking(feature.Briefs, briefsWord) == nil }
 
+// manyWordsWord announces feature.ManyWords in the state gossip.PagingForms.
+const manyWordsWord = "manywords"
+
+// TakeManyWords implements exec.Peers. A node of which nothing has been heard does not count, because no read is sent to it.
+func (gs *Gossiper) TakeManyWords() bool { return gs.lacking(feature.ManyWords, manyWordsWord) == nil }
+
 // AllowLateExpiry enables expiry times after 2038 for the cluster, unless this node runs in the mode CASSANDRA_4. If that is not possible
 // yet, it keeps trying in the background.
 func (gs *Gossiper) AllowLateExpiry(ctx context.Context) {

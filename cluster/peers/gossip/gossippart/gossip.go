@@ -168,7 +168,7 @@ const hiddenTokens = "<hidden>"
 // GossipStates publishes this node's gossip state.
 func (gs *Gossiper) GossipStates() {
 	gs.GossipSchema()
-	gs.opts.Peers.Gossip.Set(gossip.PagingForms, "cassandra "+searchesWord+" "+shortPagesWord+" "+briefsWord)
+	gs.opts.Peers.Gossip.Set(gossip.PagingForms, "cassandra "+searchesWord+" "+shortPagesWord+" "+briefsWord+" "+manyWordsWord)
 	gs.opts.Peers.Gossip.Set(gossip.PaxosForms, "carried")
 	for state, text := range gs.localGossipState() {
 		if state != gossip.Schema {
