@@ -13,6 +13,19 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
+// Masking says what a client without the permission UNMASK gets for a masked column. It follows the setting dynamic_data_masking_enabled.
+type Masking uint8
+
+const (
+	// MaskingUnset gives an error, because the operator has not set the setting. The clear value would leak, and a program that expects no
+	// masks might write the masked value back.
+	MaskingUnset Masking = iota
+	// MaskingOn gives the masked value.
+	MaskingOn
+	// MaskingOff gives the clear value.
+	MaskingOff
+)
+
 // Masks says how a SELECT, a conditional write or a transaction treats the masked columns of a table. It is immutable.
 type Masks struct {
 	Table *schema.Table
@@ -28,8 +41,8 @@ type Masks struct {
 	maskers map[schema.ColumnID]*masker
 }
 
-// masker computes the masked value of one column. If the mask's function is missing, err is set, and statements that need the mask fail
-// with it.
+// masker computes the masked value of one column. If the mask's function is missing, or under MaskingUnset, err is set, and statements that
+// need the mask fail with it.
 type masker struct {
 	fn   *function.Function
 	args [][]byte
@@ -44,17 +57,21 @@ func (s *scope) beginMasks() {
 	}
 	s.masks = &Masks{Table: s.table, maskers: map[schema.ColumnID]*masker{}}
 	for _, c := range masked {
-		if !s.env.Masking {
+		if s.env.Masking == MaskingOff {
 			break
 		}
-		if s.masks.maskers[c.ID] = newMasker(s.snap.Keyspaces.At(c.Keyspace), c); c.IsPrimaryKey() {
+		if s.masks.maskers[c.ID] = s.newMasker(c); c.IsPrimaryKey() {
 			s.masks.OfKey = c.Mask
 		}
 	}
 }
 
-func newMasker(k *schema.Keyspace, c *schema.Column) *masker {
-	m := &masker{args: c.Mask.Values}
+func (s *scope) newMasker(c *schema.Column) *masker {
+	if s.env.Masking == MaskingUnset {
+		return &masker{err: cql.Unauthorizedf("Column %s of table %s.%s is masked, so reading it needs the permission UNMASK. Set "+
+			"dynamic_data_masking_enabled to true for masked values, or to false for clear ones", c.Name, c.Keyspace, c.Table)}
+	}
+	k, m := s.snap.Keyspaces.At(c.Keyspace), &masker{args: c.Mask.Values}
 	args := []function.Arg{typedArg(c.Type)}
 	args = sliceutil.Append(args, c.Mask.Types, typedArg)
 	m.fn, m.err = function.Resolve(c.Mask.Keyspace, c.Mask.Name, args, c.Type, usersOf(k, c.Mask.Keyspace, c.Mask.Name)...)

@@ -164,7 +164,7 @@ func (s *scope) finish(m *ModificationPlan) error {
 	if err := m.constrain(); err != nil {
 		return err
 	}
-	if m.If.Any() && s.env.Masking {
+	if m.If.Any() && s.env.Masking != MaskingOff {
 		s.beginMasks()
 		m.Masks = s.masks
 		m.Masks.noteTested(func(c *schema.Column) bool {

@@ -12,6 +12,10 @@ import (
 func (s *scope) needs(st ast.Statement, p *Plan) ([]auth.Need, error) {
 	switch body := p.Body.(type) {
 	case *SelectPlan:
+		// Only the client of a traced request knows the id of its trace. Deviation: Cassandra lets every role list all traces, with their values.
+		if p.Table.Keyspace == "system_traces" && !body.Where.KeyRange {
+			return nil, nil
+		}
 		return []auth.Need{{Permission: auth.Select, On: readResource(p.Table)}}, nil
 	case *ModificationPlan:
 		return body.needs(nil), nil

@@ -94,9 +94,8 @@ type PrepareEnv struct {
 	Memory *ram.Tab
 	// UserFunctions allows CREATE FUNCTION.
 	UserFunctions bool
-	// Masking is true if dynamic data masking is enabled.
-	Masking bool
-	Dialect cql.Dialect
+	Masking       Masking
+	Dialect       cql.Dialect
 }
 
 // Prepare plans the statement st. The parameter "keyspace" is the session's current keyspace, or "" if there is none. The parameter

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/localring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -19,6 +21,7 @@ func TestMasksHold(t *testing.T) {
 		s := startSite(t, 2, withLogins+"authorizer: CassandraAuthorizer\ndynamic_data_masking_enabled: true\ntombstone_warn_threshold: 2\n")
 		root := s.Login("cassandra")
 		s.Run(root, replicated("2"), createAlice, "GRANT SELECT ON KEYSPACE ks TO alice", "GRANT MODIFY ON KEYSPACE ks TO alice",
+			"GRANT SELECT ON KEYSPACE system_traces TO alice",
 			"CREATE TABLE ks.t (k text MASKED WITH DEFAULT, c text MASKED WITH DEFAULT, v text MASKED WITH DEFAULT, n int, PRIMARY KEY (k, c))")
 		for i := range 4 {
 			s.runAt(root, cql.All, fmt.Sprintf("INSERT INTO ks.t (k, c, v, n) VALUES ('secret', 'secret%d', 'secret', null)", i))
@@ -59,5 +62,40 @@ func TestMasksHold(t *testing.T) {
 		})
 		hidden("sessions", s.Run(alice, "SELECT * FROM system_traces.sessions").Rows)
 		hidden("events", s.Run(alice, "SELECT * FROM system_traces.events").Rows)
+	})
+}
+
+// TestMasksWithoutTheSetting gives three nodes the same masked table. The first has masking on, the second has it off by name, and the
+// third lacks the setting.
+func TestMasksWithoutTheSetting(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		values := []string{"true", "false", "null"}
+		s := startSite(t, 3, withRights+"num_tokens: 4", func(o *localring.Options) {
+			load := o.Set
+			o.Set = func(c *config.Config) error {
+				check(t, load(c))
+				defer func() { values = values[1:] }()
+				return c.SetByName(map[string]string{"dynamic_data_masking_enabled": values[0]}, nil)
+			}
+		})
+		s.Run(s.Login("cassandra"), createKeyspace, "CREATE TABLE ks.t (k int PRIMARY KEY, v text MASKED WITH DEFAULT, w text)",
+			"INSERT INTO ks.t (k, v, w) VALUES (1, 'secret', 'plain')", createAlice, "GRANT SELECT ON ks.t TO alice", "GRANT MODIFY ON ks.t TO alice",
+			"CREATE ROLE bob WITH LOGIN = true AND PASSWORD = 'bob'", "GRANT alice TO bob", "GRANT UNMASK ON ks.t TO bob")
+		login := func(node int, role string) *client.Conn {
+			c, err := s.Dial(node, client.Options{User: role, Password: role})
+			check(t, err)
+			return c
+		}
+		alice := login(2, "alice")
+		for _, text := range []string{"SELECT * FROM ks.t", "SELECT JSON v FROM ks.t", "SELECT max(v) FROM ks.t", "INSERT INTO ks.t (k) VALUES (1) IF NOT EXISTS"} {
+			s.refused(alice, text, cql.CodeUnauthorized, "dynamic_data_masking_enabled")
+		}
+		s.refused(alice, "UPDATE ks.t SET w = 'x' WHERE k = 1 IF v = 'secret'", cql.CodeUnauthorized, "SELECT_MASKED")
+		s.Run(alice, "INSERT INTO ks.t (k, v) VALUES (2, 'new') IF NOT EXISTS")
+		contains(t, fmt.Sprintf("%s", s.Run(alice, "SELECT w FROM ks.t").Rows), "plain")
+		for c, want := range map[*client.Conn]string{login(0, "alice"): "****", login(1, "alice"): "secret", login(2, "bob"): "secret"} {
+			contains(t, string(s.Run(c, "SELECT v FROM ks.t WHERE k = 1").Rows[0][0]), want)
+		}
 	})
 }

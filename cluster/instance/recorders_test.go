@@ -5,19 +5,23 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/helenusdb/helenus/cluster/instance/localring"
 	"github.com/helenusdb/helenus/cmd/helenus/fql"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/harness/site"
 )
 
 func openPlain(name string) (io.ReadCloser, error) { return os.Open(name) }
@@ -182,4 +186,53 @@ func TestSlowQueriesAndSampledTraces(t *testing.T) {
 	if len(traces) != 1 || !bytes.Contains(traces[0][0], []byte("count(*)")) || types.Int32(traces[0][1]) > 3600 {
 		t.Errorf("%q", traces)
 	}
+}
+
+func TestSlowQueriesShowValuesOnlyForDebugging(t *testing.T) {
+	t.Parallel()
+	for _, level := range []slog.Level{slog.LevelInfo, slog.LevelDebug} {
+		harness.Bubble(t, func(t *testing.T) {
+			var log site.Log
+			s := startSite(t, 2, "slow_query_log_timeout: 1ms\nnum_tokens: 4", func(o *localring.Options) {
+				o.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: level}))
+			})
+			c := s.Login("")
+			s.Run(c, replicated("2"), createTable)
+			s.Nodes[1].SlowLink(10 * time.Millisecond)
+			s.runAt(c, cql.All, "SELECT * FROM ks.t WHERE k = 4711 AND v = 'secret' ALLOW FILTERING")
+			if log.Count("WHERE k = ? AND v = ? ALLOW") != 1 || (log.Count("'secret'") > 0) != (level == slog.LevelDebug) {
+				t.Errorf("at %v: %s", level, log.Tail(5))
+			}
+		})
+	}
+}
+
+func TestTracesNeedTheirIDOrAGrant(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 1, withRights)
+		root := s.Login("cassandra")
+		s.Run(root, createAlice)
+		alice := s.Login("alice")
+		var ids [2][]byte
+		for i := range ids {
+			query := wire.Query{Text: []byte(ping), QueryParams: wire.QueryParams{Consistency: cql.One}}
+			res, err := alice.Send(client.Request{Op: wire.OpQuery, Flags: wire.FlagTracing, Body: query.Append(nil, alice.Version())})
+			check(t, err)
+			ids[i] = res.TraceID[:]
+		}
+		if bytes.Equal(ids[0][8:], ids[1][8:]) || types.TTimeuuid.Validate(ids[0]) != nil {
+			t.Errorf("one id tells the next: %x", ids)
+		}
+		id := string(types.TUUID.AppendText(nil, ids[0]))
+		for _, table := range []string{"sessions", "events"} {
+			all := "SELECT * FROM system_traces." + table
+			harness.Await(t, "the trace", func() bool { return len(s.Run(alice, all+" WHERE session_id = "+id).Rows) > 0 })
+			for _, where := range []string{"", " WHERE token(session_id) > 0", " WHERE session_id > " + id + " ALLOW FILTERING"} {
+				s.refused(alice, all+where, cql.CodeUnauthorized, "no SELECT permission")
+			}
+			s.Run(root, "GRANT SELECT ON system_traces."+table+" TO alice")
+			s.Run(alice, all)
+		}
+	})
 }

@@ -181,7 +181,7 @@ func (m *Manager) readGranted(ctx context.Context, name string) (*grantSet, erro
 // ClientState.READABLE_SYSTEM_RESOURCES.
 func readable(r auth.Resource) bool {
 	switch r.Keyspace() {
-	case "system_schema", "system_virtual_schema", "system_traces":
+	case "system_schema", "system_virtual_schema":
 		return true
 	case schema.StatementsTable.Keyspace: // that table shows each role only its own rows
 		return r.Table() == schema.StatementsTable.Name

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/parser"
+	"github.com/helenusdb/helenus/planner"
 )
 
 // obscured replaces the text of a syntax error in logs and traces, because that text may quote a password.
@@ -19,8 +20,8 @@ var beforeRoleText = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)\b(create|alter)\s+(role|user)\b[^'$]*['$]`)
 })
 
-// tracedText returns the text of a statement as it may appear in a trace, which every role can read. Passwords are removed. If the
-// statement may name a table with masked columns, its literals are removed, and the rest of the trace shows no values either.
+// tracedText returns the text of a statement as it may appear in a trace, whose readers need no right on the table. Passwords are removed.
+// If the statement may name a table with masked columns, its literals are removed, and the rest of the trace shows no values either.
 func (k *call) tracedText(text string) string {
 	if k.namesMasked(text) {
 		return parser.WithoutLiterals(text)
@@ -31,7 +32,7 @@ func (k *call) tracedText(text string) string {
 // namesMasked checks whether a statement's text contains the name of a table with masked columns. If so, it sets the flag k.discreet,
 // which keeps values out of the trace. It returns that flag.
 func (k *call) namesMasked(text string) bool {
-	if !k.h.o.Masking || k.discreet {
+	if k.h.o.Masking == planner.MaskingOff || k.discreet {
 		return k.discreet
 	}
 	lower := ""

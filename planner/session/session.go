@@ -67,7 +67,7 @@ type Options struct {
 	// UserFunctions says whether user functions may be created and called, and how long a call may take.
 	UserFunctions function.UserSettings
 	// Masking is dynamic_data_masking_enabled.
-	Masking bool
+	Masking planner.Masking
 	Dialect cql.Dialect
 	// NoUse disables USE (use_statements_enabled: false).
 	NoUse bool

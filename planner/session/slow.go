@@ -11,6 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/helenusdb/helenus/internal/redact"
+	"github.com/helenusdb/helenus/parser"
 	"github.com/helenusdb/helenus/planner"
 )
 
@@ -47,23 +48,29 @@ func (k *call) logIfSlow(p *planner.SelectPlan, err error) {
 		h.slow.skipped.Add(1)
 		return
 	}
-	t, text := p.Where.Table, k.shownText()
-	if len(text) > maxSlowText {
-		text = strings.ToValidUTF8(text[:maxSlowText], "") + "..."
-	}
-	plan := p.Explain()
-	h.slow.keep(SlowRead{k.r.Arrived, took, plan, strings.Clone(text)})
+	t, text, plan := p.Where.Table, k.shownText(), p.Explain()
+	h.slow.keep(SlowRead{k.r.Arrived, took, plan, strings.Clone(clipSlow(text))})
+	// More people can read the log than the table. So values, which an error may quote too, appear only at the level DEBUG.
 	attrs := []slog.Attr{
 		slog.Int64("took_ms", took.Milliseconds()), slog.String("table", t.Keyspace+"."+t.Name), slog.String("plan", plan),
-		slog.Any("rows", k.out.rows.Count()), slog.Any("consistency", k.opts.Consistency), slog.Any("client", k.c.c.RemoteAddr()), slog.String("query", text),
+		slog.Any("rows", k.out.rows.Count()), slog.Any("consistency", k.opts.Consistency), slog.Any("client", k.c.c.RemoteAddr()),
+		slog.String("query", clipSlow(parser.WithoutLiterals(text))),
 	}
 	if err != nil {
-		attrs = append(attrs, slog.Any("error", err))
+		attrs = append(attrs, slog.String("error", redact.WithoutValues(err.Error())))
 	}
 	if n := h.slow.skipped.Swap(0); n > 0 {
 		attrs = append(attrs, slog.Int64("not_logged", n))
 	}
 	h.o.Log.LogAttrs(redact.Quoting("Slow query"), slog.LevelInfo, "Slow query", attrs...)
+	h.o.Log.DebugContext(redact.Quoting("Text of the slow query"), "Text of the slow query", slog.String("query", clipSlow(text)))
+}
+
+func clipSlow(text string) string {
+	if len(text) > maxSlowText {
+		return strings.ToValidUTF8(text[:maxSlowText], "") + "..."
+	}
+	return text
 }
 
 func (l *slowLog) keep(r SlowRead) {

@@ -59,7 +59,7 @@ var requestSettings = section{"Requests", []setting{
 		byDefault(1500 * time.Millisecond).
 		says("A call of a user function fails if it runs longer than this."),
 	truth("dynamic_data_masking_enabled", func(c *Config) *bool { return &c.Tables.Masking }).
-		says("Allow [masked columns](cql.md#masked-columns). While this setting is false, all roles see the unmasked values."),
+		says("Allow [masked columns](cql.md#masked-columns). If you set it to false, all roles see the clear values. While it is not set, reading a masked column needs `UNMASK`."),
 	truth("sasi_indexes_enabled", func(c *Config) *bool { return &c.Tables.SASI }).
 		formerly("enable_sasi_indexes").
 		says("Allow new [SASI indexes](indexes.md#sasi)."),

@@ -3,6 +3,7 @@ package tracing
 
 import (
 	"cmp"
+	"crypto/rand"
 	"encoding/binary"
 	"log/slog"
 	"maps"
@@ -84,10 +85,18 @@ const (
 // system_traces.sessions.
 func (tr *Tracer) Start(client, request string, parameters map[string]string) *Trace {
 	t := &Trace{
-		tracer: tr, id: tr.NewID(), started: time.Now(), client: client, request: request, parameters: parameters, heard: make(chan struct{}, 1),
+		tracer: tr, id: tr.secretID(), started: time.Now(), client: client, request: request, parameters: parameters, heard: make(chan struct{}, 1),
 	}
 	tr.traces.Store(t.id, t)
 	return t
+}
+
+// secretID returns a time-based UUID whose last 62 bits are random. Any role may read a trace by its ID, so nobody must be able to guess it.
+func (tr *Tracer) secretID() schema.UUID {
+	id := tr.NewID()
+	_, _ = rand.Read(id[8:])  // it never fails
+	id[8] = id[8]&0x3f | 0x80 // the variant
+	return id
 }
 
 // ID returns the trace's ID, which is sent to the client.
