@@ -33,6 +33,7 @@ func bulkLoadCommand() *cobra.Command {
 	f.BoolVar(&dryRun, "dry-run", false, "with --create, only print the proposed table")
 	f.BoolVar(&l.DeleteNulls, "delete-nulls", false, "let a null delete the stored value, which makes a tombstone")
 	f.BoolVar(&l.RoundKeys, "round-keys", false, "let a key lose the digits that its type cannot store, although rows may then overwrite each other")
+	f.BoolVar(&l.Round, "round", false, "let any whole number or key lose the digits that its type cannot store")
 	f.StringSliceVar(&l.Read.Columns, "columns", nil, "names of the fields of CSV without a header")
 	f.StringSliceVar(&l.Read.Skip, "skip-columns", nil, "columns of the files to leave out")
 	f.IntVar(&l.Read.SkipLines, "skip-lines", 0, "lines to leave out at the top of each file")
@@ -40,6 +41,7 @@ func bulkLoadCommand() *cobra.Command {
 	f.StringVar(&l.Style.DecimalSep, "decimal-separator", "", "what precedes the fraction of a number (default: a point)")
 	f.StringVar(&l.Style.ThousandsSep, "thousands-separator", "", "what groups the digits of a number")
 	f.StringVar(&l.Style.TimeFormat, "time-format", "", "format of times besides ISO 8601, such as %d/%m/%Y, or their unit: s, ms, us or ns")
+	f.StringVar(&l.Style.Zones, "zones", "", "regions whose abbreviations the times have, such as America/Chicago,Europe/London for CST and BST")
 	f.String("max-row-size", "16MiB", "size of the largest row, which bounds the memory")
 	f.StringVar(&l.Rejects, "rejects", "", "file for the rejected rows; the progress is kept beside it (default: in the working directory)")
 	f.Int64Var(&l.MaxRejects, "max-rejects", 1000, "stop after more rejected rows than this; -1 is no limit")
@@ -69,8 +71,12 @@ func bulkLoadCommand() *cobra.Command {
 func completeLoad(cmd *cobra.Command, l *bulk.Load, args []string) error {
 	limit, err := parseSize(cmd, "max-row-size", 1<<30)
 	l.Paths, l.Stdin, l.Read.Limit = args[1:], cmd.InOrStdin(), int(limit)
+	l.RoundKeys = l.RoundKeys || l.Round
+	_, badZone := valuetext.ParseZones(l.Style.Zones)
 	switch _, known := csvtext.Encoding(cmp.Or(l.Read.Encoding, "utf8")); {
 	case err != nil:
+	case badZone != nil:
+		err = fmt.Errorf("--zones: %w", badZone)
 	case !known:
 		err = errors.New("--encoding takes utf8, utf16 or the name of a code page, such as cp1252")
 	case l.Read.SkipLines < 0:

@@ -32,9 +32,12 @@ func unloadCommand() *cobra.Command {
 	f.StringVar(&b.format.Compression, "compression", "", "gzip, zstd or none (default: by the name, and Snappy inside Parquet)")
 	f.StringSliceVar(&u.Columns, "columns", nil, "write only these columns of the table")
 	f.BoolVar(&u.WriteTimes, "write-times", false, "add the write time and the TTL of each value, which helenus load restores")
-	f.IntVar(&u.Scale, "decimal-scale", 0, "write decimal and varint as Parquet's DECIMAL, with so many digits after the point (default: as strings)")
+	f.BoolVar(&u.PartialTimes, "partial-times", false, "with --write-times, accept that CQL does not tell some TTLs, as for a row that has only its key")
+	f.IntVar(&u.Scale, "decimal-scale", 0, "digits after the point of Parquet's DECIMAL (default: found by reading the decimals first)")
+	f.Bool("decimal-strings", false, "write decimal and varint as strings in Parquet, which keeps any number of digits")
 	f.BoolVar(&u.PlainTypes, "plain-types", false, "write uuid, timeuuid and time as strings in Parquet, for Spark, Athena and BigQuery")
 	f.BoolVar(&u.EscapeFormulas, "escape-formulas", false, "put an apostrophe before each text in CSV that a spreadsheet would run as a formula")
+	f.BoolVar(&u.KeepFormulas, "keep-formulas", false, "write such texts into CSV as they are, for an exact copy")
 	f.String("file-size", "256MiB", "size of the files in a folder")
 	f.BoolVar(&u.Overwrite, "overwrite", false, "replace the files of an earlier unload, finished or not")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -67,6 +70,9 @@ func unloadCommand() *cobra.Command {
 
 // chooseRows sets the table or the query of an unload.
 func chooseRows(u *bulk.Unload, what string) (err error) {
+	if u.PartialTimes && !u.WriteTimes {
+		return errors.New("--partial-times needs --write-times")
+	}
 	if tokens := script.Tokens(what); len(tokens) == 0 || !tokens[0].Is("SELECT") {
 		u.TableName, err = bulk.ParseTableName(what)
 	} else if u.Query = what; u.Columns != nil || u.WriteTimes {
@@ -94,15 +100,20 @@ func chooseFiles(cmd *cobra.Command, u *bulk.Unload) (err error) {
 			err = fmt.Errorf("the name %s promises another format or compression than the file would have", u.Path)
 		}
 	}
+	asStrings, _ := cmd.Flags().GetBool("decimal-strings") // the flag exists
 	switch scaled := cmd.Flags().Changed("decimal-scale"); {
 	case u.Format.Name == "":
 		err = fmt.Errorf("the name %q shows no format: end it with .parquet, .jsonl, .csv or a slash, or give --format", u.Path)
 	case cmd.Flags().Changed("file-size") && u.FileSize == 0:
 		err = cmp.Or(err, errors.New("--file-size needs a folder"))
-	case u.PlainTypes && u.Format.Name != rowfile.Parquet, u.EscapeFormulas && u.Format.Name != rowfile.CSV:
-		err = errors.New("--plain-types applies only to Parquet, and --escape-formulas only to CSV")
+	case (u.PlainTypes || asStrings) && u.Format.Name != rowfile.Parquet, (u.EscapeFormulas || u.KeepFormulas) && u.Format.Name != rowfile.CSV:
+		err = errors.New("--plain-types and --decimal-strings apply only to Parquet, and the flags for formulas only to CSV")
+	case u.EscapeFormulas && u.KeepFormulas, asStrings && scaled:
+		err = errors.New("--escape-formulas excludes --keep-formulas, and --decimal-scale excludes --decimal-strings")
+	case asStrings:
+		u.Scale = bulk.DecimalStrings
 	case !scaled:
-		u.Scale = -1
+		u.Scale = bulk.MeasuredScale
 	case u.Format.Name != rowfile.Parquet || u.Scale < 0 || u.Scale > parquetfile.MaxDigits:
 		err = fmt.Errorf("--decimal-scale takes 0 to %d, and applies only to Parquet", parquetfile.MaxDigits)
 	}

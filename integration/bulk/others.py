@@ -56,7 +56,7 @@ def fill(columns: list[tuple[str, str, Any]]) -> None:
     values = ", ".join(f"v{i} = {c[1]}" for i, c in enumerate(columns))
     tables = "".join(f"DROP TABLE IF EXISTS k.{t}; CREATE TABLE k.{t} (k int PRIMARY KEY, {definition});" for t in "ab")
     helenus("cqlsh", "-e", f"{tables} UPDATE k.a SET {values} WHERE k = 1; INSERT INTO k.a (k) VALUES (2)")
-    helenus("unload", "k.a", "a.parquet", "--decimal-scale", "2", "--overwrite")
+    helenus("unload", "k.a", "a.parquet", "--overwrite")
 
 
 def loads_equal(name: str, write: Callable[[str], object]) -> None:
@@ -97,7 +97,7 @@ def with_spark() -> None:
     columns = [*ALL, nested]
     fill(columns)
     assert "--plain-types" in helenus("unload", "k.a", "marked.parquet")
-    helenus("unload", "k.a", "plain.parquet", "--decimal-scale", "2", "--plain-types")
+    helenus("unload", "k.a", "plain.parquet", "--plain-types")
     differs = {"uuid": str(ID), "timeuuid": str(ID), "time": "09:30:00.000001000", "timestamp": AT.astimezone().replace(tzinfo=None)}
     want = [{"k": k} | {f"v{i}": differs.get(c[0], c[2]) if k == 1 else None for i, c in enumerate(columns)} for k in (1, 2)]
     os.environ["SPARK_LOCAL_IP"] = "127.0.0.1"

@@ -24,10 +24,12 @@ type Format struct {
 	// milliseconds.
 	Data                            bool
 	FloatPrecision, DoublePrecision int
-	TimeFormat                      string // as for strftime
-	Zone                            *time.Location
-	Null, True, False               string
-	DecimalSep, ThousandsSep        string
+	// ExactFloats and ExactDoubles add digits to a number that would otherwise be read back as another one.
+	ExactFloats, ExactDoubles bool
+	TimeFormat                string // as for strftime
+	Zone                      *time.Location
+	Null, True, False         string
+	DecimalSep, ThousandsSep  string
 }
 
 // Default returns the format of cqlsh's tables.
@@ -43,11 +45,11 @@ func (f *Format) Append(dst []byte, t *types.Type, v []byte) []byte {
 	if t.Validate(v) != nil {
 		t = types.TBlob
 	}
-	precision := f.FloatPrecision // cqlsh uses this precision even for the doubles in a collection
+	p := precision{f.FloatPrecision, f.ExactFloats} // cqlsh uses this precision even for the doubles in a collection
 	if t.Kind == types.Double {
-		precision = f.DoublePrecision
+		p = precision{f.DoublePrecision, f.ExactDoubles}
 	}
-	return f.value(dst, t, v, precision, false)
+	return f.value(dst, t, v, p, false)
 }
 
 // isEmpty reports whether v is Cassandra's special "empty" value. That value has zero bytes but is not null. Texts and blobs are excluded,
@@ -58,7 +60,7 @@ func isEmpty(t *types.Type, v []byte) bool {
 
 // This method appends the valid value v. The parameter "inside" is true if v is part of another value, such as a collection. Texts,
 // timestamps and addresses are then quoted.
-func (f *Format) value(dst []byte, t *types.Type, v []byte, precision int, inside bool) []byte {
+func (f *Format) value(dst []byte, t *types.Type, v []byte, precision precision, inside bool) []byte {
 	if isEmpty(t, v) {
 		return dst
 	}
@@ -77,7 +79,7 @@ func (f *Format) value(dst []byte, t *types.Type, v []byte, precision int, insid
 	return f.reset(f.scalar(dst, t, v, precision))
 }
 
-func (f *Format) scalar(dst []byte, t *types.Type, v []byte, precision int) []byte {
+func (f *Format) scalar(dst []byte, t *types.Type, v []byte, precision precision) []byte {
 	switch t.Kind {
 	case types.Boolean:
 		if types.Bool(v) {
@@ -85,9 +87,9 @@ func (f *Format) scalar(dst []byte, t *types.Type, v []byte, precision int) []by
 		}
 		return append(dst, f.False...)
 	case types.Float:
-		return f.float(dst, float64(types.Float32(v)), precision)
+		return f.float(dst, float64(types.Float32(v)), 32, precision)
 	case types.Double:
-		return f.float(dst, types.Float64(v), precision)
+		return f.float(dst, types.Float64(v), 64, precision)
 	case types.Int, types.Bigint, types.Smallint, types.Tinyint, types.Varint, types.Counter, types.Decimal:
 		if t.Kind == types.Counter {
 			t = types.TBigint
@@ -130,7 +132,7 @@ func isMicroseconds(b []byte) bool {
 	return len(b)-len(bytes.TrimLeft(b, "0123456789")) == 6 && string(b[3:6]) == "000"
 }
 
-func (f *Format) compound(dst []byte, t *types.Type, v []byte, precision int) []byte {
+func (f *Format) compound(dst []byte, t *types.Type, v []byte, precision precision) []byte {
 	brackets := "{}"
 	switch t.Kind {
 	case types.List, types.Vector:

@@ -59,7 +59,7 @@ func (b *bed) server() Server {
 }
 
 func (b *bed) unload(table, file string) *Unload {
-	return &Unload{Server: b.server(), TableName: TableName{"k", table}, Format: rowfile.Format{}.Named(file), Scale: -1, Destination: Destination{Path: b.path(file)}}
+	return &Unload{Server: b.server(), TableName: TableName{"k", table}, Format: rowfile.Format{}.Named(file), Scale: DecimalStrings, Destination: Destination{Path: b.path(file)}}
 }
 
 func (b *bed) load(table, file string) *Load {

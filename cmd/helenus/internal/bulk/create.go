@@ -21,12 +21,15 @@ const (
 	creationTime = 5 * time.Minute
 )
 
-// create creates the proposed table.
+// create creates the proposed table, unless the first rows would overwrite each other in it.
 func (r *loading) create(ctx context.Context, session *remote.Session) (err error) {
 	if r.first, err = r.openInput(ctx, r.inputs[0]); err != nil {
 		return err
 	}
-	statements, err := r.propose(r.first)
+	statements, key, err := r.propose(r.first)
+	for i, watch := 0, newKeyWatch(key); i < len(r.first.ahead) && err == nil; i++ {
+		err = watch.check(&r.first.ahead[i], &r.first.input)
+	}
 	for i := 0; i < len(statements) && err == nil; i++ {
 		if i == len(statements)-1 {
 			statements[i] = strings.TrimSuffix(statements[i], ";") + " WITH comment = '" + guessedComment + "';"

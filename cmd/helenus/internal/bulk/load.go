@@ -42,8 +42,8 @@ type Load struct {
 	MaxRejects int64
 	// Restart ignores the progress of an interrupted run.
 	Restart bool
-	// RoundKeys lets a value of the primary key lose the digits that its type cannot store.
-	RoundKeys bool
+	// RoundKeys lets a value of the primary key lose the digits that its type cannot store. Round lets any other whole number do so.
+	RoundKeys, Round bool
 
 	warned *sync.Map // the warnings that the current run has printed
 }
@@ -90,6 +90,8 @@ type loading struct {
 	accepted atomic.Int64
 	// first is the first input if it is open already, or else nil.
 	first *openInput
+	// keys is nil unless this command has created the table. Only the goroutine that reads the files uses it.
+	keys *keyWatch
 }
 
 // Run loads the rows. After an error, an equal Load continues, unless it reads a pipe.
@@ -154,6 +156,9 @@ func (r *loading) plan(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if t := r.table; t.guessed {
+		r.keys = newKeyWatch(sliceutil.Map(t.columns[:t.row.keys], func(c column) string { return c.Name }))
+	}
 	job := fingerprint(r.Targets[0].Address(), id, r.inputs, r.Read, r.Style, r.DeleteNulls, r.Rejects)
 	r.ledger, err = openLedger(r.Load, job, !slices.ContainsFunc(r.inputs, func(in input) bool { return in.isPipe }))
 	return err
@@ -192,7 +197,7 @@ func (r *loading) readFile(ctx context.Context, in *openInput, at place, before 
 		}
 	}
 	for i := int64(0); i < at.Rows && err == nil; i++ {
-		_, err = in.next()
+		_, err = r.nextRow(in)
 		err = cmp.Or(ctx.Err(), err)
 	}
 	rows, share := chunkRows, int64(r.Memory/(r.Jobs+1))
@@ -203,7 +208,7 @@ func (r *loading) readFile(ctx context.Context, in *openInput, at place, before 
 		c := &chunk{from: in, records: make([]rowfile.Record, 0, rows), written: make(chan struct{})}
 		for err == nil && len(c.records) < rows && c.memory < share {
 			var rec rowfile.Record
-			if rec, err = in.next(); err == nil {
+			if rec, err = r.nextRow(in); err == nil {
 				c.records, c.memory = append(c.records, rec), c.memory+recordCopies*int64(max(rec.Size, 8*len(r.table.columns)))
 			}
 		}
@@ -215,6 +220,15 @@ func (r *loading) readFile(ctx context.Context, in *openInput, at place, before 
 		in.Doubts = append(in.Doubts, "it has no rows")
 	}
 	return err
+}
+
+// nextRow reads a row. In a table that this command has created, the row gets a Problem if it would overwrite a different one.
+func (r *loading) nextRow(in *openInput) (rowfile.Record, error) {
+	rec, err := in.next()
+	if err == nil && r.keys != nil && rec.Problem == nil {
+		rec.Problem = r.keys.check(&rec, &in.input)
+	}
+	return rec, err
 }
 
 // send waits until the rate, the memory and a job allow a chunk.

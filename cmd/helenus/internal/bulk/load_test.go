@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -144,7 +145,6 @@ func TestDoubtsAreNamed(t *testing.T) {
 			{"\"k\",\"v\"\n\"1\",\"\"\n", `""`, "", `{"v": null}`},
 			{"k,v\n1,a", "", "no line end", `{"v": "a"}`},
 			{"k,at\n1,2024-01-31 10:00:00.1234\n", "", "milliseconds", `{"v": null}`},
-			{"k,at\n1,2024-01-31 10:00 CST\n", "", "North American", `{"v": null}`},
 			{"k,v\n1,a\\\\b\r\n", "", "COPY TO", `{"v": "a\\\\b"}`},
 			{"k,v\n1,a\\\\b\n1,a\\b\n", "", "", `{"v": "a\\b"}`},
 			{"k,v\n", "", "no rows", ""},
@@ -200,6 +200,70 @@ func TestKeysAreRoundedOnRequest(t *testing.T) {
 			t.Error(refusal, got)
 		}
 	})
+}
+
+func TestWholeNumbersAreRoundedOnRequest(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (k int PRIMARY KEY, v float)")
+		b.write("a.csv", "k,v\n1,16777217\n")
+		l := b.load("t", "a.csv")
+		refusal := b.outcome(l) + b.json("SELECT JSON v FROM k.t")
+		l.Round = true
+		if got := b.outcome(l) + b.json("SELECT JSON v FROM k.t"); !strings.Contains(refusal, "--round") || got != `{"v": 1.6777216E7}` {
+			t.Error(refusal, got)
+		}
+	})
+}
+
+func TestCreatedTableLosesNoRows(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.write("a.csv", "Customer,item\n1,a\n2,a\n2,a\n1,b\n")
+		b.write("days/day=1/a.csv", "customer,item\n1,a\n")
+		b.write("days/day=2/a.csv", "customer,item\n1,a\n")
+		b.run("CREATE TABLE k.own (customer int, item text, PRIMARY KEY (customer, item))", "CREATE TABLE k.last (customer int PRIMARY KEY, item text)")
+		b.outcome(b.load("own", "a.csv"))
+		_, err := b.unload("own", "a.parquet").Run(harness.Context(t))
+		b.must(err)
+		for _, c := range []struct{ table, path, key, says string }{
+			{"a", "a.csv", "customer", "line 5 of " + b.path("a.csv") + " has the key of line 2"},
+			{"a", "a.parquet", "customer", "would overwrite"},
+			{"a", "a.csv", "customer, item", ""}, // the refusals have left no table
+			{"last", "a.csv", "customer", ""},
+			{"b", "days", "customer", `"reason":"line 2 of`},
+			{"c", "days", "customer, day", ""},
+		} {
+			l := b.load(c.table, c.path)
+			l.Key = c.key
+			if _, err := l.Propose(harness.Context(t)); err != nil {
+				t.Error(c, err)
+			}
+			if got := b.outcome(l); !strings.Contains(got, c.says) || c.says == "" && got != "" {
+				t.Error(c, got)
+			}
+		}
+		if rows := len(b.run("SELECT * FROM k.a").Rows); rows != 3 {
+			t.Error(rows)
+		}
+	})
+}
+
+func TestKeyWatchBeyondItsMemory(t *testing.T) {
+	const keys = 3 * mostWatched
+	w, from, names := newKeyWatch([]string{"k"}), new(input), []string{"k", "v"}
+	for _, v := range []string{"first", "second"} {
+		clashes := 0
+		for k := range keys {
+			values := []valuetext.Datum{{Kind: valuetext.Text, Text: fmt.Sprint(k)}, {Kind: valuetext.Text, Text: v}}
+			if w.check(&rowfile.Record{Names: names, Values: values}, from) != nil {
+				clashes++
+			}
+		}
+		if len(w.seen) > mostWatched || v == "first" && clashes > 0 || v == "second" && clashes < keys/5 {
+			t.Errorf("%s pass: %d clashes among %d watched keys", v, clashes, len(w.seen))
+		}
+	}
 }
 
 func TestFoldersAroundAFile(t *testing.T) {

@@ -66,6 +66,11 @@ type unloadState struct {
 	Size      int64      `json:"size"`
 	// Segments lists the sizes of the segments in the current Parquet file.
 	Segments []int64 `json:"segments,omitempty"`
+	// Scales is rowfile.Layout.Scales. It is nil until the decimals have been measured.
+	Scales []int `json:"scales,omitempty"`
+	// HasBareRows and HasTTLs add up the results of bareRows.find.
+	HasBareRows bool `json:"bare_rows,omitempty"`
+	HasTTLs     bool `json:"ttls,omitempty"`
 	// Complete says that the files only remain to be renamed.
 	Complete bool `json:"complete,omitempty"`
 	// Began is the start of the first run, and Saved is the time of this state. The states of version 0.3.0 lack both.
@@ -96,12 +101,19 @@ type output struct {
 	broken error
 }
 
-func openOutput(d Destination, layout rowfile.Layout, job string, queries int) (_ *output, err error) {
+// openOutput claims the destination, and opens the current file. If the layout has MeasuredScale, the callback "measure" supplies its Scales,
+// unless an interrupted run has found them.
+func openOutput(d Destination, layout rowfile.Layout, job string, queries int, measure func() ([]int, error)) (_ *output, err error) {
 	o := &output{Destination: d, layout: layout, state: unloadState{Job: job, Positions: make([]position, queries), Began: time.Now()}}
 	if d.Stream == nil {
 		err = o.claim()
 	}
-	if err == nil && !o.state.Complete {
+	if err == nil && layout.Scale == MeasuredScale && o.state.Scales == nil {
+		if o.state.Scales, err = measure(); err != nil && d.Stream == nil {
+			os.Remove(o.progressFile()) // nothing is written yet, so the next run may have other flags
+		}
+	}
+	if o.layout.Scales = o.state.Scales; err == nil && !o.state.Complete {
 		if err = o.beginFile(); err != nil && o.state.Rows > 0 {
 			err = fmt.Errorf("%w\n--overwrite begins anew", err)
 		}
@@ -237,6 +249,15 @@ func (o *output) add(s segment) error {
 		return o.save()
 	}
 	return o.broken
+}
+
+// noteBareRows adds a result of bareRows.find to the state. It reports whether the unload has now met both bare rows and TTLs.
+func (o *output) noteBareRows(bare, expiring bool) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	s := &o.state
+	s.HasBareRows, s.HasTTLs = s.HasBareRows || bare, s.HasTTLs || expiring
+	return s.HasBareRows && s.HasTTLs
 }
 
 // save records the progress, after the rows that it covers are on the disk.

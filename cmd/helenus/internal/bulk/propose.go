@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// sampleRows is the number of rows from which the types of a text file are inferred.
+// sampleRows is the number of rows from which the types of a text file are inferred, and in which a new table's key must be unique.
 const sampleRows = 20_000
 
 // Propose returns the statements that create a table for the first file. It needs no server.
@@ -28,7 +28,8 @@ func (l *Load) Propose(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	defer in.close()
-	return l.propose(in)
+	statements, _, err := l.propose(in)
+	return statements, err
 }
 
 // sample returns the columns of a file. It also returns some values of each column whose type the file does not declare.
@@ -42,15 +43,16 @@ func (l *Load) sample(in *openInput) (names []string, samples map[string][]value
 			samples[columns[i]] = append(samples[columns[i]], d)
 		}
 	}
-	for size := 0; in.Types == nil && len(in.ahead) < sampleRows && size < l.Memory/recordCopies; {
+	for size := 0; len(in.ahead) < sampleRows && size < l.Memory/recordCopies; {
 		rec, err := in.Next()
 		if in.ended = errors.Is(err, io.EOF); in.ended {
 			break
 		} else if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", in.Path, err)
 		}
-		in.ahead, size = append(in.ahead, rec), size+rec.Size
-		add(rec.Names, rec.Values)
+		if in.ahead, size = append(in.ahead, rec), size+max(rec.Size, valuetext.DatumBytes*len(rec.Values)); in.Types == nil {
+			add(rec.Names, rec.Values)
+		}
 	}
 	for i, name := range in.names {
 		if valuetext.IndexOfName(names, name) < 0 { // the file's own column goes first
@@ -60,10 +62,11 @@ func (l *Load) sample(in *openInput) (names []string, samples map[string][]value
 	return names, samples, nil
 }
 
-func (l *Load) propose(in *openInput) ([]string, error) {
+// propose returns the statements that create the table, and the file's names for the columns of its key.
+func (l *Load) propose(in *openInput) (statements, keyNames []string, err error) {
 	names, samples, err := l.sample(in)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	key, keyColumns, err := primaryKey(l.Key, names)
 	p := &proposal{TableName: l.TableName}
@@ -83,11 +86,11 @@ func (l *Load) propose(in *openInput) ([]string, error) {
 			t = converter.Infer(samples[name])
 		}
 		if t = p.declare(t, l.Table+"_"+valuetext.Plain(name)); isKey {
-			t = t.Freeze()
+			t, keyNames = t.Freeze(), append(keyNames, name)
 		}
 		lines = append(lines, fmt.Sprintf("    %s %v,\n", columnName(names, i), t))
 	}
-	return append(p.statements, fmt.Sprintf("CREATE TABLE %v (\n%s    PRIMARY KEY (%s)\n);", l.TableName, strings.Join(lines, ""), key)), err
+	return append(p.statements, fmt.Sprintf("CREATE TABLE %v (\n%s    PRIMARY KEY (%s)\n);", l.TableName, strings.Join(lines, ""), key)), keyNames, err
 }
 
 // columnName returns the name in CQL for names[i]. It prefers a form that needs no quotes.

@@ -37,6 +37,7 @@ func (b *bed) roundTrip(file string, folder, writeTimes bool) {
 	b.T.Helper()
 	rows, continued := len(b.run("SELECT * FROM k.source").Rows), b.said.Count("Continuing")
 	u, progress := b.unload("source", file), file+".progress"
+	u.KeepFormulas, u.PartialTimes = true, true
 	if u.WriteTimes, u.Rate, u.Memory = writeTimes, rows/7, 1<<9; folder {
 		u.FileSize, progress = 1, file+"/"+folderProgress
 	}

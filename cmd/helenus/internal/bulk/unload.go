@@ -37,10 +37,14 @@ type Unload struct {
 	// Columns selects columns of the table; nil means all. WriteTimes adds their write times and TTLs.
 	Columns    []string
 	WriteTimes bool
-	Format     rowfile.Format
-	// Scale, PlainTypes and EscapeFormulas are as in rowfile.Layout.
-	Scale                      int
-	PlainTypes, EscapeFormulas bool
+	// PartialTimes accepts that the server does not tell some write times and TTLs.
+	PartialTimes bool
+	Format       rowfile.Format
+	// Scale is the number of digits after the point of Parquet's DECIMAL, or DecimalStrings, or MeasuredScale.
+	Scale int
+	// PlainTypes and EscapeFormulas are as in rowfile.Layout. KeepFormulas writes formulas into CSV as they are. Without either, an unload
+	// stops at the first formula.
+	PlainTypes, EscapeFormulas, KeepFormulas bool
 	Destination
 }
 
@@ -59,14 +63,19 @@ type unloading struct {
 	*Unload
 	layout  rowfile.Layout
 	queries []string
-	out     *output
-	limit   *throttle.Limiter
+	// decimalQueries read at least the columns that have decimals. partitionKey names the table's columns, and is nil for a query.
+	decimalQueries, partitionKey []string
+	// bareRows is nil unless the unload must tell each TTL.
+	bareRows *bareRows
+	out      *output
+	limit    *throttle.Limiter
 	// taken counts the queries that the jobs have begun, and finished those whose rows they have read.
 	taken, finished atomic.Int64
 	warnOfEmpty     sync.Once
-	// seekFormulas says that the user has yet to be warned of a text that begins like a formula.
-	seekFormulas atomic.Bool
 }
+
+// undecidedError ends an unload that can go on only when the user has chosen a flag.
+type undecidedError struct{ error }
 
 // Run unloads, and returns the number of rows in the files. After an error, an equal Unload continues, unless it writes to a stream.
 func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
@@ -75,14 +84,16 @@ func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if r.out, err = openOutput(u.Destination, r.layout, job, len(r.queries)); err != nil {
+	r.limit = throttle.Average(int64(u.Rate), time.Now())
+	pager := tableio.NewPager(u.Memory, u.Jobs, min(pageRows, cmp.Or(u.Rate, pageRows)))
+	r.out, err = openOutput(u.Destination, r.layout, job, len(r.queries), func() ([]int, error) { return r.measureScales(ctx, pager) })
+	if err != nil {
 		return 0, err
 	}
 	defer r.out.close()
+	r.layout = r.out.layout
 	r.announce()
-	r.seekFormulas.Store(u.Format.Name == rowfile.CSV && !u.EscapeFormulas)
-	r.limit = throttle.Average(int64(u.Rate), time.Now())
-	pager, starts := tableio.NewPager(u.Memory, u.Jobs, min(pageRows, cmp.Or(u.Rate, pageRows))), slices.Clone(r.out.state.Positions)
+	starts := slices.Clone(r.out.state.Positions)
 	jobs, running := errgroup.WithContext(ctx)
 	for i := range min(u.Jobs, len(r.queries)) {
 		jobs.Go(func() error {
@@ -93,7 +104,7 @@ func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 	}
 	if err = jobs.Wait(); err == nil {
 		err = r.out.finish()
-	} else if u.Stream == nil && r.out.save() == nil {
+	} else if u.Stream == nil && r.out.save() == nil && !errors.As(err, new(undecidedError)) {
 		err = fmt.Errorf("%w\nThe unload is not complete. The same command continues it", cmp.Or(context.Cause(ctx), err))
 	}
 	return r.out.state.Rows, err
@@ -120,13 +131,16 @@ func (r *unloading) plan(ctx context.Context) (string, error) {
 	}
 	defer session.Close()
 	var id []byte
-	if r.queries = []string{r.Query}; r.Query == "" {
-		if r.queries, err = r.rangeQueries(ctx, session); err == nil {
+	if r.Query == "" {
+		if err = r.planTable(ctx, session); err == nil {
 			id, err = r.id(ctx, session)
 		}
+	} else {
+		r.queries, r.decimalQueries = []string{r.Query}, []string{r.Query}
+		r.layout.Columns, err = r.resultColumns(ctx, r.Query)
 	}
-	if err == nil {
-		r.layout.Columns, err = r.resultColumns(ctx, r.queries[0])
+	if r.Scale == MeasuredScale && (r.Format.Name != rowfile.Parquet || len(r.decimalColumns()) == 0) {
+		r.layout.Scale = DecimalStrings // it has no effect
 	}
 	for i, c := range r.layout.Columns {
 		if slices.ContainsFunc(r.layout.Columns[:i], func(other wire.ColumnSpec) bool { return other.Name == c.Name }) {
@@ -136,37 +150,65 @@ func (r *unloading) plan(ctx context.Context) (string, error) {
 	return fingerprint(session.Server.Cluster, session.Target.Client.Version, id, r.queries, r.layout), err
 }
 
-// rangeQueries returns one SELECT for each token range of the table.
-func (r *unloading) rangeQueries(ctx context.Context, session *remote.Session) (queries []string, err error) {
+// planTable sets the queries and their columns for an unload of a table.
+func (r *unloading) planTable(ctx context.Context, session *remote.Session) error {
 	columns, err := session.Columns(ctx, r.Keyspace, r.Table)
 	if err != nil {
-		return nil, err
+		return err
 	}
+	selection, err := r.selection(ctx, columns)
+	if err != nil {
+		return err
+	}
+	r.queries = r.rangeQueries(session, columns, selection)
+	if r.layout.Columns, err = r.resultColumns(ctx, r.queries[0]); err != nil {
+		return err
+	}
+	r.decimalQueries = r.rangeQueries(session, columns, tableio.Quoted(r.decimalColumns()...))
+	for _, c := range columns {
+		if c.Kind == remote.PartitionKey {
+			r.partitionKey = append(r.partitionKey, c.Name)
+		}
+	}
+	if r.WriteTimes && !r.PartialTimes {
+		r.bareRows, err = newBareRows(columns, r.layout.Columns)
+	}
+	return err
+}
+
+// selection returns what the unload selects of a table with the given columns.
+func (r *unloading) selection(ctx context.Context, columns []remote.Column) (string, error) {
 	names := r.Columns
 	if names == nil {
 		names = sliceutil.Map(columns, func(c remote.Column) string { return c.Name })
 	}
-	selected, from := []string{tableio.Quoted(names...)}, " FROM "+r.TableName.String()
+	selected := []string{tableio.Quoted(names...)}
 	for _, c := range columns {
 		if !r.WriteTimes || c.IsKey() || c.Type == "counter" || !slices.Contains(names, c.Name) {
 			continue
 		}
 		as := timeColumns(c.Name)
 		times := fmt.Sprintf("writetime(%s) AS %s, ttl(%[1]s) AS %[3]s", tableio.Quoted(c.Name), tableio.Quoted(as[0]), tableio.Quoted(as[1]))
-		if _, err := r.resultColumns(ctx, "SELECT "+times+from); remote.Refused(err, cql.CodeInvalid) && types.Native(c.Type) == nil {
-			r.printf("Warning: this server does not tell the write times and TTLs of %s, so the files lack them", c.Name)
-		} else {
+		_, err := r.resultColumns(ctx, "SELECT "+times+" FROM "+r.TableName.String())
+		if unseen := remote.Refused(err, cql.CodeInvalid) && types.Native(c.Type) == nil; !unseen {
 			selected = append(selected, times)
+		} else if !r.PartialTimes {
+			return "", errUnseenTimes("column " + c.Name)
 		}
 	}
+	return strings.Join(selected, ", "), nil
+}
+
+// rangeQueries returns one SELECT for each token range of the table.
+func (r *unloading) rangeQueries(session *remote.Session, columns []remote.Column, selection string) (queries []string) {
 	bounds := tableio.Split(session.Server.Partitioner, nil, nil, tokenRanges)
 	if bounds == nil || schema.IsOwnSystem(r.Keyspace) { // a node's own tables are not ordered by tokens
 		bounds = []*big.Int{nil, nil}
 	}
 	for i := range len(bounds) - 1 {
-		queries = append(queries, "SELECT "+strings.Join(selected, ", ")+from+tableio.Within(columns, bounds[i], bounds[i+1]))
+		queries = append(queries, "SELECT "+selection+" FROM "+r.TableName.String()+tableio.Within(columns, bounds[i], bounds[i+1]))
 	}
-	return queries, nil
+	return queries
 }
 
 // unloadJob runs one query after the other, and turns their pages into segments.
@@ -214,17 +256,22 @@ func (j *unloadJob) readPage(ctx context.Context, query int) error {
 	return cmp.Or(err, j.limit.Wait(ctx, int64(len(res.Rows))))
 }
 
-// check returns an error unless a page has the expected columns and valid values.
+// check returns an error unless a page has the expected columns, and values that the files can hold.
 func (j *unloadJob) check(res client.Result) error {
 	columns := j.layout.Columns
 	if !slices.EqualFunc(res.Metadata.Columns, columns, func(a, b wire.ColumnSpec) bool { return a.Name == b.Name && a.Type.Equal(b.Type) }) {
 		return errors.New("the columns have changed during the unload: begin anew with --overwrite")
 	}
+	if j.bareRows != nil && j.out.noteBareRows(j.bareRows.find(columns, res.Rows)) {
+		return errUnseenTimes("the rows that have only their key, in a table that has TTLs")
+	}
+	refusesFormulas := j.Format.Name == rowfile.CSV && !j.EscapeFormulas && !j.KeepFormulas
 	for _, values := range res.Rows {
 		for i, v := range values {
 			c := &columns[i]
-			if c.Type.IsString() && j.seekFormulas.Load() && rowfile.IsFormula(v) && j.seekFormulas.Swap(false) {
-				j.printf("Column %s has a text that a spreadsheet would run as a formula. For a spreadsheet, give --escape-formulas", c.Name)
+			if refusesFormulas && c.Type.IsString() && rowfile.IsLiveFormula(v) {
+				return undecidedError{fmt.Errorf("column %s has the text %.40q, which a spreadsheet would run as a formula. For an exact copy, "+
+					"give --keep-formulas. For a spreadsheet, give --escape-formulas --overwrite", c.Name, v)}
 			}
 			if len(v) == 0 && v != nil && valuetext.IsNull(c.Type, v) {
 				j.warnOfEmpty.Do(func() { j.printf("Warning: column %s has values of zero bytes, which become null", c.Name) })

@@ -77,6 +77,9 @@ func TestCopyValues(t *testing.T) {
 		{"day", "", "2024-3-1", "2024-03-01"}, {"day", "", "2023-2-29", ""}, {"ts", "", "2024-2-30", ""}, {"ts", "", "2024-13-01", ""},
 		{"ts", days, "3.4.21", ""}, {"ts", zoned, "Apr  6 10:19 pm gmt 2009", "2009-04-06 22:19:00.000000+0000"}, {"ts", zoned, "Apr 6 10:19 PM PDT 2009", ""},
 		{"ts", zoned, "Feb 30 10:30 PM UTC 2030", ""}, {"ts", "DATETIMEFORMAT = '%Y%j %z'", "2024061 +01:00", "2024-02-29 23:00:00.000000+0000"},
+		{"ts", "", "2024-07-01 10:00:00 BST", ""}, {"ts", "", "2024-01-15 10:00:00 CST", ""}, {"ts", "", "2024-07-01 10:00:00 EST", ""},
+		{"ts", "ZONES = 'Asia/Shanghai, Europe/London'", "2024-01-15 10:00:00 CST", "2024-01-15 02:00:00.000000+0000"},
+		{"ts", "", "2024-01-15 10:00:00 EST", "2024-01-15 15:00:00.000000+0000"}, {"ts", "", "2024-01-15 10:00:00 GMT", "2024-01-15 10:00:00.000000+0000"},
 		{"ts", "", "2024-1-2  3:04:05.5+0100", "2024-01-02 02:04:05.500000+0000"},
 	} {
 		u.write("in.csv", "1|"+v.field)
@@ -117,10 +120,63 @@ func TestCopyKeepsEveryValue(t *testing.T) {
 		`INSERT INTO a (k, v, d, du, da, ts, m, u, vec) VALUES ('"\', 'a\n`+"\r\n\t"+`''=1', 0.12345678901234568, -1y2ns, 0, 999999999999999,
 			{'01:02:03': {'', 'None', 'a'', b: }'}, '04:05:06': {}}, {"A b": (null, 'null'), c: '::1'}, [0.1, 1e-30]);
 		INSERT INTO a (k, v, ts, u) VALUES (' ', '', -62135596799999, {c: null})`, 0)
-	const options = " WITH NULL = '<null>' AND DOUBLEPRECISION = 17 AND FLOATPRECISION = 17 AND ENCODING = 'utf16';"
-	u.run("COPY k.a TO 'a.csv'"+options+"COPY k.b FROM 'a.csv'"+options, 0, "2 rows exported", "2 rows imported")
-	if a, b := u.run("SELECT JSON * FROM k.a", 0), u.run("SELECT JSON * FROM k.b", 0); a != b {
-		t.Errorf("before:%safter:%s", a, b)
+	for _, options := range []string{";", " WITH NULL = '<null>' AND DOUBLEPRECISION = 17 AND FLOATPRECISION = 17 AND ENCODING = 'utf16';"} {
+		u.run("TRUNCATE k.b; COPY k.a TO 'a.csv'"+options+"COPY k.b FROM 'a.csv'"+options, 0, "2 rows exported", "2 rows imported")
+		if a, b := u.run("SELECT JSON * FROM k.a", 0), u.run("SELECT JSON * FROM k.b", 0); a != b {
+			t.Errorf("before:%safter:%s", a, b)
+		}
+	}
+}
+
+func TestCopyRoundsOnlyOnRequest(t *testing.T) {
+	u := newUser(t)
+	u.run(keyspace+"CREATE TABLE k.t (k int PRIMARY KEY, a float, b float, c double, l list<double>);"+
+		"INSERT INTO k.t (k, a, b, c, l) VALUES (1, 1234567, 1e6, 0.1234567890123456, [1e-7, 1.2345678e20])", 0)
+	for options, want := range map[string]string{
+		"":                         `1,1234567,1e+06,0.1234567890123456,"[1e-07, 1.2345678e+20]"`,
+		"WITH FLOATPRECISION = 5":  `1,1.2346e+06,1e+06,0.1234567890123456,"[1e-07, 1.2346e+20]"`,
+		"WITH DOUBLEPRECISION = 2": `1,1234567,1e+06,0.123,"[1e-07, 1.2345678e+20]"`,
+		"WITH THOUSANDSSEP = '_'":  `1,1_234_567,1_000_000,0.1234567890123456,"[0.0000001, 123_456_780_000_000_000_000]"`,
+	} {
+		if got := u.run("COPY k.t TO STDOUT "+options+";", 0); got != want+"\r\n" {
+			t.Errorf("%s gives %s", options, got)
+		}
+	}
+}
+
+func TestCopyTellsEmptyTextFromNull(t *testing.T) {
+	u := newUser(t)
+	u.run(keyspace+"CREATE TABLE k.t (k text, c text, v text, PRIMARY KEY ((k, c)))", 0)
+	for content, want := range map[string]string{
+		"a,b,\"\"\n": "a,b,\"\"", "a,b,\n": "a,b,", `"","",""`: `"","",""`, `"a,","b,",""`: `"a,","b,",""`,
+		`"a","b",""`: "a,b,", "\"a,\",\"b,\",\"c\"\n\"\",\"\",\"\"\n\"a,\",\"b,\",\"\"": `"a,","b,",`,
+	} {
+		u.write("in.csv", content)
+		u.run("TRUNCATE k.t; COPY k.t FROM 'in.csv'", 0)
+		if got := u.run("COPY k.t TO STDOUT", 0); got != want+"\r\n" {
+			t.Errorf("%q comes back as %q", content, got)
+		}
+	}
+}
+
+func TestCopyDropsNoForeignBackslash(t *testing.T) {
+	u := newUser(t)
+	u.run(keyspace+"CREATE TABLE k.t (k int PRIMARY KEY, v text)", 0)
+	for _, c := range []struct{ content, options, stored string }{
+		{`1,\\host\share`, "", ""}, {"2,C:\\dir\n1,\\\\host", "", ""}, {"1,\\\\host\n2,C:\\dir", "", ""}, {`1,"a\,b"`, "", ""}, {`1,"""a\\"`, "", ""},
+		{`1,\\host\share`, `WITH ESCAPE = '"'`, `\\host\share`}, {`1,\\host\share`, `WITH ESCAPE = '\'`, `\host\share`},
+		{`1,C:\dir`, "", `C:\dir`}, {`1,C:\\dir`, "", `C:\dir`}, {`1,a\,b`, "", `"a,b"`},
+	} {
+		u.write("in.csv", c.content)
+		load := "TRUNCATE k.t; COPY k.t FROM 'in.csv' " + c.options + ";"
+		if c.stored == "" {
+			u.run(load, exitFailed, "COPY TO has not written it")
+			continue
+		}
+		u.run(load, 0)
+		if got := u.run(`COPY k.t TO STDOUT WITH ESCAPE = '"'`, 0); got != "1,"+c.stored+"\r\n" {
+			t.Errorf("%+v gives %s", c, got)
+		}
 	}
 }
 

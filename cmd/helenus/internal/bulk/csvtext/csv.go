@@ -51,14 +51,18 @@ func (d *Dialect) Protect(dst []byte, from int) []byte {
 	return append(dst[:from], field...)
 }
 
-// AppendRow appends one CSV row of n fields, and a line ending. The callback "field" appends the text of field i.
-func (d *Dialect) AppendRow(dst []byte, n int, field func(dst []byte, i int) []byte) []byte {
+// AppendRow appends one CSV row of n fields, and a line ending. The callback "field" appends the text of field i. The callback
+// "isEmptyText" may be nil. It says that an empty field is not null, and so gets quotes.
+func (d *Dialect) AppendRow(dst []byte, n int, field func(dst []byte, i int) []byte, isEmptyText func(i int) bool) []byte {
 	start := len(dst)
 	for i := range n {
 		if i > 0 {
 			dst = append(dst, d.Delimiter...)
 		}
-		dst = d.Protect(field(dst, i), len(dst))
+		from := len(dst)
+		if dst = d.Protect(field(dst, i), from); len(dst) == from && isEmptyText != nil && isEmptyText(i) {
+			dst = append(dst, d.Quote+d.Quote...)
+		}
 	}
 	if len(dst) == start { // write an empty quoted field, because a reader would skip an empty line
 		dst = append(dst, d.Quote+d.Quote...)
@@ -80,6 +84,9 @@ type Record struct {
 	Quoted []bool
 	// Unescaped says that an escape character was dropped.
 	Unescaped bool
+	// Foreign says that no writer that escapes would have written the record. It has an escape character where none is needed, or a
+	// doubled quote.
+	Foreign bool
 }
 
 // Reader cuts lines into records.
@@ -179,17 +186,19 @@ func (r *Reader) readQuoted(rest string) (Record, error) {
 		case closed:
 			rec.Problem, closed = errors.New("Text follows a closing quote"+r.EscapeAdvice(raw.String())), false
 		case r.Escape != r.Quote && cut(r.Escape):
-			escaped := r.Escape
+			escaped, before := r.Escape, len(rest)
 			for _, s := range []string{r.Escape, r.Quote, r.Delimiter, "\r\n", "\n", "\r"} {
 				if cut(s) {
 					escaped, continued, rec.Unescaped = s, s[0] == '\r' || s[0] == '\n', true
 					break
 				}
 			}
+			rec.Foreign = rec.Foreign || len(rest) == before || inQuotes && escaped != r.Escape && escaped != r.Quote
 			field.WriteString(escaped)
 		case inQuotes && cut(r.Quote):
 			if inQuotes = cut(r.Quote); inQuotes {
 				field.WriteString(r.Quote)
+				rec.Foreign = true
 			}
 			closed = !inQuotes
 		case !inQuotes && field.Len() == 0 && cut(r.Quote):

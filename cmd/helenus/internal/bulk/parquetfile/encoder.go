@@ -23,8 +23,18 @@ type Layout struct {
 	Compression string
 	// Scale is the number of digits after the point of a DECIMAL. If it is negative, decimal and varint become strings.
 	Scale int
+	// Scales, unless nil, replaces Scale by one number for each column.
+	Scales []int
 	// PlainTypes writes uuid, timeuuid and time as strings, because Spark refuses a file that has Parquet's types for them.
 	PlainTypes bool
+}
+
+// ofColumn returns a copy of the layout whose Scale applies to the column with the given position.
+func (l Layout) ofColumn(i int) Layout {
+	if l.Scales != nil {
+		l.Scale = l.Scales[i]
+	}
+	return l
 }
 
 // Encoder turns rows into segments. A segment is a Parquet file with one row group, and a Joiner makes one file of many. A segment
@@ -39,12 +49,14 @@ type Encoder struct {
 // NewEncoder returns an encoder without rows.
 func NewEncoder(l Layout) *Encoder {
 	all, named := &types.Type{Kind: types.UDT}, map[string]string{}
-	for _, c := range l.Columns {
-		all.Fields, all.Elems, named[c.Name] = append(all.Fields, c.Name), append(all.Elems, c.Type), c.Type.String()
+	group := orderedGroup{Group: parquet.Group{}}
+	for i, c := range l.Columns {
+		all.Elems, named[c.Name] = append(all.Elems, c.Type), c.Type.String()
+		group.add(c.Name, l.ofColumn(i).nodeOf(c.Type))
 	}
 	described, _ := json.Marshal(named) // strings always can be encoded
 	codec := map[string]compress.Codec{"": &parquet.Snappy, "none": &parquet.Uncompressed, "gzip": &parquet.Gzip, "zstd": &parquet.Zstd}[l.Compression]
-	root := parquet.NewSchema("row", l.groupOf(all))
+	root := parquet.NewSchema("row", group)
 	// Every tool reads pages of version 1 in the plain encoding.
 	options := []parquet.WriterOption{
 		root, parquet.Compression(codec), parquet.DataPageVersion(1), parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain),
@@ -67,6 +79,7 @@ func (e *Encoder) Add(rows [][][]byte) error {
 	for some := range slices.Chunk(rows, atOnce) {
 		leaf := 0
 		for i, c := range e.Columns {
+			e.Layout = e.ofColumn(i)
 			for _, values := range some {
 				if err := e.optional(c.Type, values[i], place{leaf: leaf}); err != nil {
 					return fmt.Errorf("column %s: %w", c.Name, err)
@@ -191,10 +204,7 @@ func (e *Encoder) leafValue(t *types.Type, v []byte) (parquet.Value, error) {
 
 // fixedDecimal converts a decimal or a varint to a DECIMAL of 16 bytes. It never rounds.
 func fixedDecimal(t *types.Type, v []byte, scale int) (parquet.Value, error) {
-	d := types.BigDecimal{Unscaled: types.ParseVarintBytes(v)}
-	if t.Kind == types.Decimal {
-		d, _ = types.ParseDecimalBytes(v)
-	}
+	d := decimalOf(t, v)
 	// An exponent beyond this limit would take long to compute, and no such number fits.
 	limit := int64(MaxDigits + d.Unscaled.BitLen())
 	power := func(n int64) *big.Int {
@@ -203,7 +213,7 @@ func fixedDecimal(t *types.Type, v []byte, scale int) (parquet.Value, error) {
 	shift := int64(scale) - int64(d.Scale)
 	n, rest := new(big.Int).Mul(d.Unscaled, power(shift)), new(big.Int)
 	if n.QuoRem(n, power(-shift), rest); rest.Sign() != 0 || n.CmpAbs(power(MaxDigits)) >= 0 {
-		return parquet.Value{}, fmt.Errorf("%.60s does not fit DECIMAL(%d, %d): change --decimal-scale, or leave it out", d.AppendText(nil), MaxDigits, scale)
+		return parquet.Value{}, fmt.Errorf("%.60s does not fit DECIMAL(%d, %d): begin anew with --overwrite, and with another --decimal-scale or none", d.AppendText(nil), MaxDigits, scale)
 	}
 	twosComplement := n.Mod(n, new(big.Int).Lsh(big.NewInt(1), 128))
 	return parquet.FixedLenByteArrayValue(twosComplement.FillBytes(make([]byte, 16))), nil

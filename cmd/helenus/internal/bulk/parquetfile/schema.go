@@ -30,6 +30,11 @@ type orderedGroup struct {
 	names []string
 }
 
+// add appends an optional field.
+func (g *orderedGroup) add(name string, field parquet.Node) {
+	g.Group[name], g.names = parquet.Optional(field), append(g.names, name)
+}
+
 // Fields implements parquet.Node.
 func (g orderedGroup) Fields() []parquet.Field {
 	fields := g.Group.Fields()
@@ -45,7 +50,7 @@ func (l Layout) groupOf(t *types.Type) parquet.Node {
 		if t.Kind == types.UDT {
 			name = t.Fields[i]
 		}
-		g.Group[name], g.names = parquet.Optional(l.nodeOf(field)), append(g.names, name)
+		g.add(name, l.nodeOf(field))
 	}
 	return g
 }

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
@@ -33,9 +35,10 @@ type Encoder interface {
 type Layout struct {
 	Format
 	Columns []wire.ColumnSpec
-	// Scale and PlainTypes are as in parquetfile.Layout. The JSON of a layout identifies an unload, so it omits new fields that are not set.
+	// Scale, Scales and PlainTypes are as in parquetfile.Layout. The JSON of a layout identifies an unload, so it omits new fields that are not set.
 	Scale      int
-	PlainTypes bool `json:",omitempty"`
+	Scales     []int `json:",omitempty"`
+	PlainTypes bool  `json:",omitempty"`
 	// EscapeFormulas puts an apostrophe before each text in CSV that begins like a formula.
 	EscapeFormulas bool `json:",omitempty"`
 }
@@ -43,7 +46,7 @@ type Layout struct {
 // NewEncoder returns an encoder without rows.
 func (l Layout) NewEncoder() Encoder {
 	if l.Name == Parquet {
-		return parquetfile.NewEncoder(parquetfile.Layout{Columns: l.Columns, Compression: l.Compression, Scale: l.Scale, PlainTypes: l.PlainTypes})
+		return parquetfile.NewEncoder(parquetfile.Layout{Columns: l.Columns, Compression: l.Compression, Scale: l.Scale, Scales: l.Scales, PlainTypes: l.PlainTypes})
 	}
 	e := &textEncoder{Layout: l, dialect: standardDialect(l.Delimiter)}
 	e.keys = sliceutil.Map(l.Columns, func(c wire.ColumnSpec) []byte { return append(types.AppendJSONString(nil, c.Name), ':') })
@@ -60,7 +63,7 @@ func (l Layout) NewEncoder() Encoder {
 func (l Layout) Head() ([]byte, error) {
 	e := l.NewEncoder()
 	if t, ok := e.(*textEncoder); ok && l.Name == CSV {
-		header := t.dialect.AppendRow(nil, len(l.Columns), func(dst []byte, i int) []byte { return t.appendText(dst, []byte(l.Columns[i].Name)) })
+		header := t.dialect.AppendRow(nil, len(l.Columns), func(dst []byte, i int) []byte { return t.appendText(dst, []byte(l.Columns[i].Name)) }, nil)
 		t.text = append(bytes.TrimSuffix(header, []byte("\r\n")), '\n')
 	}
 	return e.Take()
@@ -138,6 +141,20 @@ func IsFormula(text []byte) bool {
 	}
 	first, _ := utf8.DecodeRune(bytes.TrimLeftFunc(text, unicode.IsSpace))
 	return strings.ContainsRune("=+-@＝＋－＠", first) || strings.IndexByte("\t\r\n", text[0]) >= 0
+}
+
+// inert matches a text that begins like a formula, but calls nothing and names no cell: a lone sign, a signed number or a phone number.
+var inert = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:[=@]?|[-+][-\d\s().,/]*(?:[eE][-+]?\d+|%|(?:x|ext\.?) ?\d+)?)$`)
+})
+
+// IsLiveFormula is like IsFormula, but leaves out the texts that are common in ordinary data and cannot do harm.
+func IsLiveFormula(text []byte) bool {
+	if !IsFormula(text) {
+		return false
+	}
+	text = bytes.TrimSpace(text)
+	return IsFormula(text) && !inert().Match(text)
 }
 
 // Take implements Encoder.

@@ -20,6 +20,7 @@ import (
 // for ambiguous text.
 type Parser struct {
 	*display.Format
+	Zones Zones
 	// inCompound says that the value is an element of a collection, vector, tuple or UDT. A point is then always accepted as the decimal
 	// separator, because a comma may separate elements.
 	inCompound bool
@@ -30,7 +31,8 @@ type Parser struct {
 // errorf returns an error that names options. The format has the names of COPY.
 func (c Parser) errorf(format string, args ...any) error {
 	if c.flags {
-		format = strings.NewReplacer("DECIMALSEP", "--decimal-separator", "THOUSANDSSEP", "--thousands-separator", "DATETIMEFORMAT", "--time-format").Replace(format)
+		format = strings.NewReplacer("DECIMALSEP", "--decimal-separator", "THOUSANDSSEP", "--thousands-separator",
+			"DATETIMEFORMAT", "--time-format", "ZONES", "--zones").Replace(format)
 	}
 	return fmt.Errorf(format, args...)
 }

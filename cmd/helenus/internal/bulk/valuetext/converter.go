@@ -3,6 +3,7 @@ package valuetext
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -17,12 +18,16 @@ type Style struct {
 	DecimalSep, ThousandsSep string
 	// TimeFormat is a format of strptime, or the unit of times that are numbers: s, ms, us or ns.
 	TimeFormat string
+	// Zones is a text that ParseZones accepts. The JSON of a style identifies a load, so it omits new fields that are not set.
+	Zones string `json:",omitempty"`
 }
 
 // Rules say which changes the values of a column must not undergo.
 type Rules struct {
 	// Exact refuses a value that would be rounded. It is meant for a primary key, where rounding merges rows.
 	Exact bool
+	// RoundsWhole lets a whole number become another one. Otherwise only a fraction may be rounded.
+	RoundsWhole bool
 	// Guessed says that the column's type was inferred from other values, so the user has not asked for any conversion.
 	Guessed bool
 }
@@ -31,7 +36,7 @@ type Rules struct {
 // concurrent use.
 type Converter struct {
 	Rules
-	// Warning, unless "", says how a value was changed or may have been misread. The caller clears it.
+	// Warning, unless "", says how a value was rounded. The caller clears it.
 	Warning string
 	// DoubtsPoint says that a point may separate thousands, as is usual in files whose delimiter is a semicolon.
 	DoubtsPoint bool
@@ -49,7 +54,11 @@ func NewConverter(style Style, limit int) *Converter {
 	}
 	local := plain
 	local.DecimalSep, local.ThousandsSep = cmp.Or(style.DecimalSep, "."), style.ThousandsSep
-	return &Converter{style: style, local: Parser{Format: &local, flags: true}, plain: Parser{Format: &plain, flags: true}, scanner: Scanner{Loose: true, Limit: limit}}
+	zones, _ := ParseZones(style.Zones) // the caller has checked them
+	return &Converter{
+		style: style, local: Parser{Format: &local, flags: true}, plain: Parser{Format: &plain, Zones: zones, flags: true},
+		scanner: Scanner{Loose: true, Limit: limit},
+	}
 }
 
 // IsNullFor reports whether the datum means null in a column of type t. A blank text does, unless the column holds texts.
@@ -135,8 +144,16 @@ func (c *Converter) number(dst []byte, t *types.Type, s string, isText bool) (_ 
 		return out, err
 	case c.Guessed:
 		return nil, errWrongGuess(t)
+	case !c.Exact && !c.RoundsWhole && isWhole(s):
+		return nil, fmt.Errorf("the type %s would store another whole number. A column of type bigint or decimal keeps all digits, and --round drops them", t)
 	}
 	return out, c.round("numbers are rounded to the digits that the type stores")
+}
+
+// isWhole reports whether a number has neither a fraction nor an exponent.
+func isWhole(s string) bool {
+	_, fraction, _ := strings.Cut(s, ".")
+	return strings.Trim(fraction, "0") == "" && !strings.ContainsAny(s, "eE")
 }
 
 // round notes that a value loses digits, or refuses that.
@@ -177,9 +194,6 @@ func (c *Converter) timestamp(s string) (int64, error) {
 		}
 	}
 	ms, err := c.plain.timestamp(s)
-	if err == nil {
-		ms, err = c.checkZone(s, ms)
-	}
 	_, fraction, _ := strings.Cut(s, ".")
 	for i := 0; i < len(fraction) && isDigit(fraction[i]) && err == nil; i++ {
 		if i >= 3 && fraction[i] != '0' {

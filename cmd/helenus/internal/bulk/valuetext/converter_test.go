@@ -36,7 +36,21 @@ func TestSpellings(t *testing.T) {
 		{of: "timestamp", written: "2024-07-01 10:00 JST", want: `"2024-07-01 01:00:00.000Z"`},
 		{of: "timestamp", written: "2024-07-01 10:00 Europe/London", want: `"2024-07-01 09:00:00.000Z"`},
 		{of: "timestamp", written: "2024-11-03 01:30 PDT", want: `"2024-11-03 08:30:00.000Z"`},
-		{of: "timestamp", written: "2024-11-03 01:30 PST", want: `"2024-11-03 09:30:00.000Z"`},
+		{of: "timestamp", written: "2024-11-03 01:30 PST", want: `"2024-11-03 09:30:00.000Z"`, style: Style{Zones: "America/Los_Angeles"}},
+		{of: "timestamp", written: "2024-11-03 01:30 EST", want: `"2024-11-03 06:30:00.000Z"`},
+		{of: "timestamp", written: "2024-01-15 10:00 CST", want: "!--zones"},
+		{of: "timestamp", written: "2024-01-15 10:00 CST", want: "!several", style: Style{Zones: "America/Chicago,Asia/Shanghai"}},
+		{of: "timestamp", written: "2024-01-15 10:00 CST", want: `"2024-01-15 16:00:00.000Z"`, style: Style{Zones: "America/Chicago,America/Regina"}},
+		{of: "timestamp", written: "2024-01-15 10:00 BST", want: "!several", style: Style{Zones: "Europe/London"}},
+		{of: "timestamp", written: "2024-07-01 10:00 BST", want: `"2024-07-01 09:00:00.000Z"`, style: Style{Zones: "Europe/London"}},
+		{of: "timestamp", written: "2024-07-01 10:00 MST", want: `"2024-07-01 17:00:00.000Z"`, style: Style{Zones: "America/Phoenix"}},
+		{of: "timestamp", written: "2024-07-01 10:00 IDT", want: `"2024-07-01 07:00:00.000Z"`, style: Style{Zones: "Asia/Jerusalem"}},
+		{of: "list<timestamp>", written: `["2024-07-01 10:00 IST"]`, want: "!several"},
+		{of: "float", written: "16777217", want: "!--round"},
+		{of: "float", written: "16777217.0", want: "!--round"},
+		{of: "float", written: "16777216", want: "1.6777216E7"},
+		{of: "float", written: "0.123456789", want: "0.12345679"},
+		{of: "double", written: "9007199254740993", want: "!--round"},
 		{of: "date", written: "01/02/2024", want: "!--time-format"},
 		{of: "date", written: "01/02/2024", want: `"2024-02-01"`, style: Style{TimeFormat: "%d/%m/%Y"}},
 		{of: "date", written: "2024-02-30", want: "!no such day"},
@@ -69,6 +83,7 @@ func TestKeysAreNotRounded(t *testing.T) {
 		for i, values := range cases {
 			for s := range strings.FieldsSeq(values) {
 				c, d := NewConverter(Style{}, 1<<20), Datum{Kind: Text, Text: s}
+				c.RoundsWhole = true
 				_, asValue := c.Append(nil, of, d)
 				c.Exact = true
 				if _, asKey := c.Append(nil, of, d); asValue != nil || (c.Warning != "") != (i == 1) || (asKey != nil) != (i == 1) {

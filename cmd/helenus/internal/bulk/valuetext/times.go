@@ -14,7 +14,6 @@ import (
 	"github.com/itchyny/timefmt-go"
 
 	"github.com/helenusdb/helenus/cql/client/display"
-	"github.com/helenusdb/helenus/cql/types"
 )
 
 // timeFormat parses times in a DATETIMEFORMAT as strictly as Python's strptime does. The timefmt library alone would accept 21 as a year
@@ -117,7 +116,10 @@ func (c Parser) timestamp(s string) (int64, error) {
 			return t.UnixMilli(), err
 		}
 	}
-	ms, err := types.ParseTimestamp(s)
+	ms, matches, err := c.zonedTimestamp(s)
+	if matches && err != nil {
+		return 0, err
+	}
 	if err != nil {
 		// Unlike the CQL parser, ParseInt accepts a number of milliseconds with a leading plus sign.
 		if ms, err := strconv.ParseInt(s, 10, 64); err == nil {

@@ -27,7 +27,7 @@ func FuzzRecord(f *testing.F) {
 				return r.Read()
 			}
 			read(a + b)
-			text := d.AppendRow(nil, 3, func(dst []byte, i int) []byte { return append(dst, want[i]...) })
+			text := d.AppendRow(nil, 3, func(dst []byte, i int) []byte { return append(dst, want[i]...) }, nil)
 			var pieces strings.Builder
 			large := &largeRow{columns: slices.Repeat([]wire.ColumnSpec{{Type: types.TText}}, 3), values: [][]byte{[]byte(want[0]), []byte(a), []byte(b)}}
 			if err := (&options{Dialect: d}).writeLarge(&pieces, large); err != nil || pieces.String() != string(text) {

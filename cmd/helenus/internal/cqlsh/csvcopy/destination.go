@@ -44,7 +44,7 @@ func (d *destination) open() error {
 	if !d.header {
 		return nil
 	}
-	_, err := d.out.Write(d.AppendRow(nil, len(d.columns), func(dst []byte, i int) []byte { return append(dst, d.columns[i]...) }))
+	_, err := d.out.Write(d.AppendRow(nil, len(d.columns), func(dst []byte, i int) []byte { return append(dst, d.columns[i]...) }, nil))
 	return err
 }
 

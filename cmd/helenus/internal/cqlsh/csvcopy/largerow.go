@@ -34,6 +34,8 @@ func (o *options) writeLarge(to io.Writer, r *largeRow) error {
 			w.WriteString(o.Delimiter)
 		}
 		switch t := r.columns[i].Type; {
+		case o.looksLikeNull(t, v):
+			w.WriteString(o.Quote + o.Quote)
 		case v != nil && t.Kind == types.Blob && plainHex:
 			w.WriteString("0x")
 			hex.NewEncoder(w).Write(v)

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/text/encoding"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/csvtext"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
 	"github.com/helenusdb/helenus/cql/client/display"
 )
 
@@ -24,7 +25,7 @@ import (
 var (
 	CommonOptions = strings.Fields(`BOOLSTYLE CONFIGFILE DATETIMEFORMAT DECIMALSEP DELIMITER ENCODING ESCAPE HEADER MAXATTEMPTS NULL
 		NUMPROCESSES QUOTE RATEFILE REPORTFREQUENCY THOUSANDSSEP`)
-	FromOptions = strings.Fields("CHUNKSIZE ERRFILE INGESTRATE MAXBATCHSIZE MAXINSERTERRORS MAXPARSEERRORS MAXROWS SKIPCOLS SKIPROWS TTL")
+	FromOptions = strings.Fields("CHUNKSIZE ERRFILE INGESTRATE MAXBATCHSIZE MAXINSERTERRORS MAXPARSEERRORS MAXROWS SKIPCOLS SKIPROWS TTL ZONES")
 	ToOptions   = strings.Fields("BEGINTOKEN DOUBLEPRECISION ENDTOKEN FLOATPRECISION MAXOUTPUTSIZE MAXREQUESTS PAGESIZE PAGETIMEOUT")
 )
 
@@ -39,6 +40,7 @@ const maxChunk = 1 << 15
 type options struct {
 	csvtext.Dialect
 	format                  display.Format
+	zones                   valuetext.Zones
 	header                  bool
 	encoding                encoding.Encoding // nil for UTF-8
 	processes, attempts     int
@@ -119,13 +121,20 @@ func (o *options) read(j *Job) (unknown []string, err error) {
 
 	styles := g.text("boolstyle", "True,False")
 	yes, no, _ := strings.Cut(styles, ",")
+	_, roundsFloats := g.values["floatprecision"]
+	_, roundsDoubles := g.values["doubleprecision"]
 	o.format = display.Format{
+		ExactFloats: !roundsFloats, ExactDoubles: !roundsDoubles,
 		Data: true, Zone: time.UTC, TimeFormat: g.text("datetimeformat", j.TimeFormat), Null: g.text("null", ""),
 		FloatPrecision: min(g.number("floatprecision", 5, 0), 100), DoublePrecision: min(g.number("doubleprecision", 12, 0), 100),
 		True: strings.TrimSpace(yes), False: strings.TrimSpace(no), DecimalSep: cmp.Or(g.text("decimalsep", ""), "."), ThousandsSep: g.text("thousandssep", ""),
 	}
 	f := &o.format
 	g.check(f.True != "" && f.False != "" && !strings.EqualFold(f.True, f.False) && !strings.Contains(no, ","), "boolstyle", styles, "two words, such as 'yes,no'")
+
+	regions := g.text("zones", "")
+	o.zones, err = valuetext.ParseZones(regions)
+	g.check(err == nil, "zones", regions, "regions such as 'America/Chicago, Europe/London'")
 
 	o.processes = min(g.number("numprocesses", min(max(runtime.GOMAXPROCS(0)-1, 1), 16), 1), 64)
 	o.attempts, o.reportEvery = g.number("maxattempts", 5, 1), g.seconds("reportfrequency", 0.25)

@@ -46,8 +46,10 @@ type source struct {
 	order []string
 	// headerAdvice is added to the error for a row with the wrong number of fields. It is empty unless the header suggests the cause.
 	headerAdvice string
-	// warned says that the user knows that backslashes are dropped.
-	warned bool
+	// unescaped and foreign say that some row so far has had that field of csvtext.Record set.
+	unescaped, foreign bool
+	// quotesAll says that the file's writer puts each field into quotes, even null.
+	quotesAll bool
 }
 
 func (p *plan) newSource(name string, next func() (string, error)) *source {
@@ -78,7 +80,7 @@ func (s *source) next() (csvtext.Record, error) {
 			s.records.Dialect = csvtext.NewDialect(delimiter, s.Quote, s.Escape)
 			continue
 		}
-		if s.isEmpty(rec) {
+		if s.noteQuotes(&rec); s.isEmpty(rec) {
 			continue
 		}
 		if s.rows++; s.rows == 1 && s.header {
@@ -90,19 +92,38 @@ func (s *source) next() (csvtext.Record, error) {
 		if rec.Problem == nil {
 			rec.Problem = s.check(rec)
 		}
-		if rec.Unescaped && rec.Problem == nil && !s.warned {
-			s.warnOfEscape(rec.Line)
+		if rec.Problem == nil && s.Options["escape"] == "" {
+			rec.Problem = s.checkEscapes(rec)
 		}
 		return rec, nil
 	}
 }
 
-// warnOfEscape says that a backslash was dropped, unless the user has chosen the escape character. Only cqlsh writes such files.
-func (s *source) warnOfEscape(line int) {
-	if s.warned = true; s.Options["escape"] == "" {
-		fmt.Fprintf(s.Stderr, "Warning: a backslash in line %d of %s is dropped as an escape character. If COPY TO has not written the rows, "+
-			"add ESCAPE = '%s' or use helenus load.\n", line, s.name, s.Quote)
+// noteQuotes clears rec.Quoted if the file quotes all fields, so that "" is null there. A row shows that by quotes that COPY TO would not write.
+func (s *source) noteQuotes(rec *csvtext.Record) {
+	needless := func(field string) bool {
+		return field != "" && !strings.ContainsAny(field, s.records.Delimiter+s.Quote+"\r\n")
 	}
+	allQuoted := rec.Quoted != nil && !slices.Contains(rec.Quoted, false)
+	if s.quotesAll = allQuoted && (s.quotesAll || slices.ContainsFunc(rec.Fields, needless)); s.quotesAll {
+		rec.Quoted = nil
+	}
+}
+
+// checkEscapes is for a user who has not chosen the escape character. A backslash may be dropped only as long as COPY TO can have written the
+// file. Once the file proves to be another program's, each row that adds to the conflict is rejected.
+func (s *source) checkEscapes(rec csvtext.Record) error {
+	first := rec.Unescaped && !s.unescaped
+	s.unescaped, s.foreign = s.unescaped || rec.Unescaped, s.foreign || rec.Foreign
+	if s.unescaped && s.foreign && (rec.Unescaped || rec.Foreign) {
+		return fmt.Errorf("Some backslashes of the file look like escapes, but COPY TO has not written it. Add ESCAPE = '%s' to keep "+
+			"them all, or ESCAPE = '%s' to drop the escapes", s.Quote, s.Escape)
+	}
+	if first {
+		fmt.Fprintf(s.Stderr, "Warning: a backslash in line %d of %s is dropped as an escape character. If COPY TO has not written the rows, "+
+			"add ESCAPE = '%s' or use helenus load.\n", rec.Line, s.name, s.Quote)
+	}
+	return nil
 }
 
 // isEmpty reports whether a row is blank. Spreadsheets leave such rows between and below the data.
@@ -110,7 +131,7 @@ func (s *source) isEmpty(rec csvtext.Record) bool {
 	if len(s.order) == 1 {
 		return strings.TrimRight(rec.Raw, "\r\n") == ""
 	}
-	return rec.Problem == nil && !slices.ContainsFunc(rec.Fields, func(f string) bool { return strings.TrimSpace(f) != "" })
+	return rec.Problem == nil && !slices.Contains(rec.Quoted, true) && !slices.ContainsFunc(rec.Fields, func(f string) bool { return strings.TrimSpace(f) != "" })
 }
 
 // check returns what is wrong with the shape of a row, with the likely cause.

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
+	"github.com/helenusdb/helenus/cql/types"
 )
 
 // maxReaders bounds the connections of COPY TO.
@@ -147,10 +148,17 @@ func (r *reader) read(ctx context.Context) (pg page, more bool, err error) {
 	}
 	defer release()
 	pg = page{text: make([]byte, 0, r.size+r.size/8), ends: make([]int, len(res.Rows))}
+	columns := res.Metadata.Columns
 	for i, row := range res.Rows {
-		pg.text = r.AppendRow(pg.text, len(row), func(dst []byte, i int) []byte { return r.format.Append(dst, res.Metadata.Columns[i].Type, row[i]) })
+		field := func(dst []byte, i int) []byte { return r.format.Append(dst, columns[i].Type, row[i]) }
+		pg.text = r.AppendRow(pg.text, len(row), field, func(i int) bool { return r.looksLikeNull(columns[i].Type, row[i]) })
 		pg.ends[i] = len(pg.text)
 	}
 	r.size = len(pg.text)
 	return pg, r.State != nil, nil
+}
+
+// looksLikeNull reports whether a value is an empty text that only quotes can tell from null.
+func (o *options) looksLikeNull(t *types.Type, v []byte) bool {
+	return v != nil && len(v) == 0 && t.IsString() && o.format.Null == ""
 }

@@ -69,7 +69,8 @@ func (w *writer) convert(c *chunk) []tableio.Write {
 		w.hash.Reset()
 		var partition uint64
 		for m := 0; m < len(fieldOf) && err == nil; m++ {
-			if err = w.addValue(m, rec.Fields[fieldOf[m]]); w.markers[m].Kind == remote.PartitionKey {
+			quoted := rec.Quoted != nil && rec.Quoted[fieldOf[m]]
+			if err = w.addValue(m, rec.Fields[fieldOf[m]], quoted); w.markers[m].Kind == remote.PartitionKey {
 				partition = w.hash.Sum64()
 			}
 		}
@@ -83,9 +84,10 @@ func (w *writer) convert(c *chunk) []tableio.Write {
 }
 
 // addValue converts a CSV field to the value for the bind marker with the given index, and appends the value to w.values.
-func (w *writer) addValue(marker int, field string) error {
+func (w *writer) addValue(marker int, field string, quoted bool) error {
 	column, t, from := &w.markers[marker], w.prepared.Variables.Columns[marker].Type, len(w.bytes)
-	if field == w.format.Null || !t.IsString() && strings.TrimSpace(field) == "" {
+	isEmptyText := quoted && field == "" && t.IsString()
+	if field == w.format.Null && !isEmptyText || !t.IsString() && strings.TrimSpace(field) == "" {
 		switch {
 		case column.IsKey() && w.format.Null == "":
 			return fmt.Errorf("Cannot insert null value for primary key column '%s'. If you want to insert empty strings, "+
@@ -98,7 +100,7 @@ func (w *writer) addValue(marker int, field string) error {
 		}
 		field = "0"
 	}
-	bytes, err := valuetext.Parser{Format: &w.format}.Append(w.bytes, t, field)
+	bytes, err := valuetext.Parser{Format: &w.format, Zones: w.zones}.Append(w.bytes, t, field)
 	if err != nil {
 		shown := display.Default()
 		return errors.New(shown.Text("", fmt.Sprintf("Failed to parse %.100s : %.300v, in column %s", field, err, column.Name)))
