@@ -107,7 +107,7 @@ func (o *toolRun) with(fsys vfs.FS, cfg *config.Config, keyspace, table string, 
 		return err
 	}
 	defer func() { err = errors.Join(err, o.Close()) }()
-	o.Warn = func(d sstable.Descriptor, text string) { o.printf("Warning: %s: %s", d, text) }
+
 	live := o.Live()
 	if files == nil {
 		o.chosen = live

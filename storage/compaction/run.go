@@ -210,22 +210,25 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	}()
 	var sources []row.Source
 	for _, l := range inputs {
-		in := newInput(layout, l, len(inputs))
-		sstable.Metered(in.scan, rows)
-		if t.Kind == Scrub {
-			in.Close()
-			skip, lost, err := m.probe(ctx, layout, l)
-			if err == nil && (len(skip) > 0 || l.Reader.Suspect()) && m.opts.Salvaging != nil {
-				m.MarkDamaged(table.ID, l.ID)
-				err = m.opts.Salvaging(s, l, lost)
-			}
-			if err != nil {
-				return out, err
-			}
-			in, t.lost = inputOf(l, l.Projection.Salvage(skip)), Damage{l.ID, len(skip), lost}
+		if t.Kind != Scrub {
+			in := newInput(layout, l, len(inputs))
+			sstable.Metered(in.scan, rows)
+			mt.inputs, sources = append(mt.inputs, in), append(sources, in)
+			continue
 		}
-		mt.inputs = append(mt.inputs, in)
-		sources = append(sources, in)
+		found, err := m.probe(ctx, layout, l)
+		if err == nil && (found.Lost > 0 || l.Reader.Suspect()) && m.opts.Salvaging != nil {
+			m.MarkDamaged(table.ID, l.ID)
+			err = m.opts.Salvaging(s, l, found.Ranges)
+		}
+		if err != nil {
+			return out, err
+		}
+		t.lost = Damage{l.ID, found.Lost, found.Ranges}
+		for _, source := range found.Sources() {
+			in := inputOf(l, source)
+			mt.inputs, sources = append(mt.inputs, in), append(sources, in)
+		}
 	}
 	mt.src = merge.Sources(layout, sources)
 	defer mt.src.Close()

@@ -13,11 +13,9 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Scrub rewrites every SSTable, including damaged ones, and returns what was lost (nodetool scrub). It drops a whole partition if the
-// partition is out of order, or if its rows are damaged or out of order. It purges nothing. The parameter "jobs" is the number of
-// concurrent tasks; 0 uses all task slots.
-//
-// Deviation: Cassandra writes out-of-order partitions to a separate SSTable.
+// Scrub rewrites every SSTable, including damaged ones, and returns what was lost (nodetool scrub). It drops a whole partition if its
+// rows are damaged or out of order. It puts a partition that is out of order into its place, provided that the SSTable has checksums. It
+// purges nothing. The parameter "jobs" is the number of concurrent tasks; 0 uses all task slots.
 func (m *Manager) Scrub(ctx context.Context, table schema.UUID, jobs int) ([]Damage, error) {
 	return m.scrub(ctx, table, jobs, false)
 }
@@ -52,12 +50,12 @@ func (m *Manager) examine(ctx context.Context, table schema.UUID, selected func(
 	list := sliceutil.Filter(moment.Tables(), selected)
 	m.mu.Unlock()
 	for _, l := range list {
-		lost, ranges, err := m.probe(ctx, row.NewLayout(l.Projection.Table()), l)
+		f, err := m.probe(ctx, row.NewLayout(l.Projection.Table()), l)
 		if err != nil {
 			return nil, err
 		}
-		if len(lost) > 0 {
-			found = append(found, Damage{l.ID, len(lost), ranges})
+		if f.Lost > 0 {
+			found = append(found, Damage{l.ID, f.Lost, f.Ranges})
 		}
 	}
 	return found, nil
@@ -113,30 +111,42 @@ func (m *Manager) scrub(ctx context.Context, table schema.UUID, jobs int, onlyDa
 	return out, err
 }
 
-// probe reads an SSTable to find its damaged partitions. It returns their positions, and token ranges that contain them.
-func (m *Manager) probe(ctx context.Context, l *row.Layout, t Live) (map[int64]bool, []token.Range, error) {
+// probe runs FindDamage within the limit of the throughput.
+func (m *Manager) probe(ctx context.Context, l *row.Layout, t Live) (*Findings, error) {
 	read, ratio := int64(0), float64(t.Reader.DataSize())/float64(max(t.Reader.DataLength(), 1))
-	return findDamage(l, t.Projection, func(position int64) error {
+	return FindDamage(l, t.Projection, func(position int64) error {
 		before := read
 		read = int64(float64(position) * ratio)
 		return m.limit.Wait(ctx, read-before)
 	})
 }
 
-// FindDamage is the first pass of a scrub: it returns the positions of an SSTable's damaged partitions. After each partition, it calls
-// "progress" with the current position in the uncompressed data. If "progress" returns an error, FindDamage stops and returns that error.
-func FindDamage(l *row.Layout, table *sstable.Projection, progress func(int64) error) (map[int64]bool, error) {
-	damaged, _, err := findDamage(l, table, progress)
-	return damaged, err
+// Findings is the result of the first pass of a scrub over one SSTable.
+type Findings struct {
+	// Lost counts the damaged partitions, and Ranges contains them. Each range reaches from the intact partition before the damage to the
+	// intact partition after it. The zero token stands for either end of the ring.
+	Lost   int
+	Ranges []token.Range
+
+	table *sstable.Projection
+	// skip holds the positions of the partitions that are damaged or out of order. The list "misplaced" has the intact ones among them.
+	skip      map[int64]bool
+	misplaced []sstable.Place
 }
 
-// findDamage implements FindDamage, and also returns token ranges that contain the damaged partitions. Each range reaches from the intact
-// partition before the damage to the intact partition after it. The zero token stands for either end of the ring.
-func findDamage(l *row.Layout, table *sstable.Projection, progress func(int64) error) (damaged map[int64]bool, lost []token.Range, err error) {
+// Sources returns sources whose merge has all intact partitions in their order. The caller must close them.
+func (f *Findings) Sources() []row.Source {
+	return append([]row.Source{f.table.Salvage(f.skip)}, f.table.Reorder(f.misplaced)...)
+}
+
+// FindDamage is the first pass of a scrub. After each partition, it calls "progress" with the current position in the uncompressed data. If
+// "progress" returns an error, FindDamage stops and returns that error.
+func FindDamage(l *row.Layout, table *sstable.Projection, progress func(int64) error) (*Findings, error) {
+	f := &Findings{table: table, skip: map[int64]bool{}}
 	src := table.Salvage(nil)
 	defer src.Close()
 	var order merge.CheckedRows
-	damaged = map[int64]bool{}
+	damaged := map[int64]bool{}
 	// The variable "last" is the token of the latest intact partition, and "sound" is the closest lower token of an intact partition. A
 	// lost range must begin at "sound", because a damaged partition may have the same token as the latest intact one.
 	var sound, last token.Token
@@ -144,29 +154,37 @@ func findDamage(l *row.Layout, table *sstable.Projection, progress func(int64) e
 	seen := 0
 	for p := src.Next(); p != nil; p = src.Next() {
 		at, tok := src.Start(), p.Token
+		place, misplaced := src.Misplaced()
 		order.Reset(l, p.Rows, false)
 		for order.Next() != nil {
 		}
 		if order.Err() != nil {
 			damaged[at] = true
+		} else if misplaced {
+			f.skip[at], f.misplaced = true, append(f.misplaced, place)
 		} else {
 			if count := len(damaged) + len(src.Damaged()); count > seen {
-				lost, seen = append(lost, token.Range{Start: sound, End: tok}), count
+				f.Ranges, seen = append(f.Ranges, token.Range{Start: sound, End: tok}), count
 			}
 			if last != tok {
 				sound, last = last, tok
 			}
 		}
 		if err := progress(src.Position()); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
 	if err := src.Err(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if len(damaged)+len(src.Damaged()) > seen {
-		lost = append(lost, token.Range{Start: sound})
+		f.Ranges = append(f.Ranges, token.Range{Start: sound})
 	}
 	maps.Copy(damaged, src.Damaged())
-	return damaged, lost, nil
+	maps.Copy(f.skip, damaged)
+	// In an SSTable that is out of order, the neighbors of a damaged partition say nothing about its token.
+	if f.Lost = len(damaged); f.Lost > 0 && len(f.misplaced) > 0 {
+		f.Ranges = []token.Range{{}}
+	}
+	return f, nil
 }

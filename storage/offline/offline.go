@@ -23,10 +23,10 @@ import (
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
-	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -35,8 +35,6 @@ import (
 type Folder struct {
 	Table *schema.Table
 	Dir   string // the table's folder
-	// Warn, unless nil, is called when rewriting an SSTable loses something, such as expiry times after 2038.
-	Warn func(d sstable.Descriptor, text string)
 
 	fs       vfs.FS
 	root     *folder.Root
@@ -156,17 +154,18 @@ func (o *Folder) Snapshot(tag string, tables []manifest.Written) error {
 // Scrub fails instead of dropping any partition.
 func (o *Folder) Scrub(ctx context.Context, w manifest.Written, intact bool) (lost int, err error) {
 	_, err = o.rewrite(ctx, w, math.MaxInt64, func(p *sstable.Projection) (row.Source, error) {
-		damaged, err := compaction.FindDamage(row.NewLayout(o.Table), p, func(int64) error { return ctx.Err() })
-		if lost = len(damaged); err == nil && lost > 0 && intact {
-			err = fmt.Errorf("%d partitions are damaged", lost)
-		}
+		layout := row.NewLayout(o.Table)
+		found, err := compaction.FindDamage(layout, p, func(int64) error { return ctx.Err() })
 		if err != nil {
 			return nil, err
+		}
+		if lost = found.Lost; lost > 0 && intact {
+			return nil, fmt.Errorf("%d partitions are damaged", lost)
 		}
 		if lost > 0 {
 			counterid.Open(counterid.Options{FS: o.fs, Dir: o.root.Dir, Log: slog.New(slog.DiscardHandler)}).Forget(o.Table.ID)
 		}
-		return p.Salvage(damaged), nil
+		return merge.Sources(layout, found.Sources()), nil
 	})
 	return lost, err
 }
@@ -200,9 +199,6 @@ func (o *Folder) writeParts(ctx context.Context, old manifest.Written, size int6
 		return nil, err
 	}
 	defer source.Close()
-	if r.ExpiresLate() && !o.root.KeepsLateExpiry() && o.Warn != nil {
-		o.Warn(old.Descriptor, table.ExpiryCapped)
-	}
 	options := r.RewriteOptions(o.Table)
 	options.Level, options.RepairedAt, options.HostID = int32(old.Level), old.RepairedAt, &o.host
 	options.Finishing = func(d sstable.Descriptor, digest []byte) error {

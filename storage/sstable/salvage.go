@@ -1,13 +1,15 @@
 package sstable
 
 import (
+	"bytes"
 	"errors"
 
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Salvage reads the intact part of a damaged SSTable. It returns all partitions that the index leads to, except those that are damaged or
-// out of order. It is not safe for concurrent use. Usage:
+// Salvage reads the intact part of a damaged SSTable. It returns all partitions that the index leads to, except those that are damaged.
+// A partition that is out of order counts as damaged only in an SSTable without checksums, where its key may be garbage. Otherwise it is
+// returned, and Misplaced reports it. A Salvage is not safe for concurrent use. Usage:
 //
 //	for p := s.Next(); p != nil; p = s.Next() {
 //		for u := p.Rows.Next(); u != nil; u = p.Rows.Next() { ... }
@@ -23,9 +25,10 @@ type Salvage struct {
 }
 
 // Salvage returns a source over the intact partitions of a damaged SSTable, starting at the first partition. It skips the partitions whose
-// positions are in "skip". That map is either nil, or the result of Salvage.Damaged from an earlier pass.
+// positions are in "skip". That map is either nil, or the result of an earlier pass.
 func (v *Projection) Salvage(skip map[int64]bool) *Salvage {
 	s := v.scan(All())
+	s.anyOrder = v.r.data.info != nil || v.r.data.table.count > 0
 	s.hold()
 	return &Salvage{s, skip, map[int64]bool{}}
 }
@@ -35,6 +38,14 @@ func (s *Salvage) Damaged() map[int64]bool { return s.damaged }
 
 // Start returns the position in the data at which the most recently returned partition begins.
 func (s *Salvage) Start() int64 { return s.s.p.start }
+
+// Misplaced reports whether the most recently returned partition is out of order. If so, it also returns its place for Projection.Reorder.
+func (s *Salvage) Misplaced() (Place, bool) {
+	if p := &s.s.p; s.s.misplaced {
+		return Place{p.Token, bytes.Clone(p.Key), p.start}, true
+	}
+	return Place{}, false
+}
 
 // Next implements row.Source.
 func (s *Salvage) Next() *row.Partition {

@@ -113,6 +113,8 @@ type scan struct {
 	err  error
 	// stored is true for the result of StreamStored.
 	stored bool
+	// anyOrder is true if a partition that is out of order is no error. The field "misplaced" then says whether the current one is.
+	anyOrder, misplaced bool
 	// last is the key of the last partition opened, if any.
 	last      []byte
 	lastToken token.Token
@@ -176,7 +178,12 @@ func (s *scan) next() *partition {
 		return nil
 	}
 	p := &s.p
-	if s.any && p.Token.Prefix <= s.lastToken.Prefix && s.v.r.order.compare(s.lastToken, s.last, p.Token, p.Key) >= 0 {
+	if s.misplaced = s.any && p.Token.Prefix <= s.lastToken.Prefix && s.v.r.order.compare(s.lastToken, s.last, p.Token, p.Key) >= 0; s.misplaced {
+		if s.anyOrder {
+			s.spare, s.on = p.Key, true
+			p.peek()
+			return p
+		}
 		s.err = &CorruptError{File: s.w.p.name, Offset: p.start, Data: true,
 			Reason: "a partition is out of order"}
 		return nil
