@@ -40,7 +40,7 @@ func restoreTarget(ctx context.Context, e *Engine, events archive.Events) archiv
 	}
 	to := archive.Target{
 		FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Tables: e.Tables(), Apply: e.applyMakingRoom, Flush: e.Flush,
-		Admit: e.hooks.Load().admit, LateExpiry: e.root.KeepsLateExpiry(), AcceptGaps: e.opts.RestoreDespiteGaps,
+		Admit: e.hooks.Load().admit, AcceptGaps: e.opts.RestoreDespiteGaps,
 		Events: events, Snapshot: e.opts.RestoredFrom, OwnLog: e.log.Identity(), Newest: e.MaxTimestamp,
 		Truncate: func(id schema.UUID) error { return e.Truncate(id, nil) },
 	}

@@ -80,7 +80,13 @@ func TestArchiveAndRestore(t *testing.T) {
 	harness.Await(t, "the segments are archived", func() bool { return len(archived()) >= len(kept)-2 && e.Stats().CommitLogBytes < 3*minSegment })
 	e.Close()
 
-	to, _ := mustOpen(t, "/new", Options{FS: mem, MemtableSpace: 1 << 20}, table)
+	to, _ := mustOpen(t, "/new", Options{FS: mem}, table)
+	_, err = to.Restore(ctx, pointAt(99), nil, named(archived()))
+	if _, refused := errors.AsType[*archive.SchemaError](err); !refused || readAll(t, to, everythingOf(table)) > 0 {
+		t.Errorf("a restore that lacks a table: %v", err)
+	}
+	to.Close()
+	to, _ = mustOpen(t, "/new", Options{FS: mem, MemtableSpace: 1 << 20, RestoreDespiteGaps: true}, table)
 	restore := func(until int64) archive.RestoreStats {
 		t.Helper()
 		s, err := to.Restore(ctx, pointAt(until), nil, named(archived()))
@@ -137,7 +143,8 @@ func named(names []string) iter.Seq2[string, error] {
 	}
 }
 
-// TestArchivedLateExpiry archives a write that expires in 2045. Neither a program nor a folder that would cut it short may take it.
+// TestArchivedLateExpiry archives a write that expires in 2045. No program that would cut it short may take it, and a node in the
+// default mode must keep its time.
 func TestArchivedLateExpiry(t *testing.T) {
 	const expiry = 2_380_000_000
 	table := kvTable("a")
@@ -170,12 +177,6 @@ func TestArchivedLateExpiry(t *testing.T) {
 		}
 
 		to, _ := mustOpen(t, "/new", Options{FS: mem}, table)
-		_, err := to.Restore(t.Context(), pointAt(math.MaxInt64), nil, named(names))
-		if refused := err != nil && strings.Contains(err.Error(), "storage_compatibility_mode: NONE"); refused != (mode == format.NoCompatibility) {
-			t.Errorf("a restore of the mode %v into a folder of format 1: %v", mode, err)
-		}
-		to.Close()
-		to, _ = mustOpen(t, "/new", Options{FS: mem, Compatibility: format.NoCompatibility}, table)
 		if _, err := to.Restore(t.Context(), pointAt(math.MaxInt64), nil, named(names)); err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/node"
@@ -52,15 +53,34 @@ func archiver(a *config.Archiving) func(ctx context.Context, path, name string) 
 	}
 }
 
-// rewinder returns the function for node.Options.Rewind, or nil if nothing is to be restored.
-func rewinder(ctx context.Context, cfg *config.Config) func(*storage.Engine, archive.Events) error {
+// rewinder returns the value for node.Options.Rewind, or nil if nothing is to be restored.
+func rewinder(ctx context.Context, cfg *config.Config) node.Rewinder {
 	a := &cfg.Archiving
 	if len(a.RestoreDirs) == 0 {
 		return nil
 	}
-	return func(e *storage.Engine, events archive.Events) error {
+	return archiveRewinder{a, func(e *storage.Engine, events archive.Events) error {
 		return e.Rewind(ctx, archive.Point{Until: a.Until, Time: a.Time()}, events, archivedFiles(ctx, a, filepath.Join(cfg.DataDir, fetchedDir)))
+	}}
+}
+
+// archiveRewinder implements node.Rewinder by the settings in commitlog_archiving.properties.
+type archiveRewinder struct {
+	settings *config.Archiving
+	rewind   func(*storage.Engine, archive.Events) error
+}
+
+func (r archiveRewinder) Rewind(e *storage.Engine, events archive.Events) error {
+	return r.rewind(e, events)
+}
+
+// CheckSnapshot refuses a snapshot from after the point in time, because a restore cannot take writes out of it.
+func (r archiveRewinder) CheckSnapshot(taken time.Time) error {
+	if r.settings.DespiteGaps || taken.UnixMicro() <= r.settings.Time() {
+		return nil
 	}
+	return fmt.Errorf("the snapshot was taken at %s, after restore_point_in_time, so it may have later writes. Put back an older snapshot, "+
+		"or choose a later time. To keep the later writes, set restore_despite_gaps=true. Nothing was changed", taken.UTC().Format(time.RFC3339Nano))
 }
 
 // fetchedDir is the folder, in the data folder, into which restore_command copies a segment.
@@ -83,6 +103,11 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *node.Node, lo
 			advice += "; if those writes are in the snapshot or may be lost, set restore_despite_gaps=true"
 		}
 		err = fmt.Errorf("%w. No segment was applied. %s", err, advice)
+	}
+	if lack, ok := errors.AsType[*archive.SchemaError](err); ok {
+		err = fmt.Errorf("%w. No segment was applied. Start once without restore_directories, repeat the later changes of the schema in their "+
+			"order, with CREATE TABLE ... WITH ID, and restore then. The last time that can be restored as it is, is restore_point_in_time=%s. "+
+			"If those writes may be lost, set restore_despite_gaps=true", err, a.PointOf(lack.Restorable))
 	}
 	if err != nil {
 		return fmt.Errorf("restore of archived segments: %w", err)

@@ -380,6 +380,9 @@ func (n *Node) inspectFolder(ctx context.Context) (*nodeRestore, error) {
 		err = o.inspect(restored)
 	}
 	if err == nil {
+		err = restored.checkTime(o.Rewind)
+	}
+	if err == nil {
 		err = n.logFolders(restored).Check()
 	}
 	if err == nil && encrypted {

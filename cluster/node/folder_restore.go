@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"path"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
@@ -16,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
@@ -117,6 +119,22 @@ func (r *nodeRestore) path(name string) string { return path.Join(r.dir, name) }
 
 // This method reports whether the restore discards the metadata log that is in the folder.
 func (r *nodeRestore) replaces() bool { return r.node != nil || r.anew }
+
+// Rewinder begins a restore to a point in time.
+type Rewinder interface {
+	// CheckSnapshot may refuse the snapshot of a whole node by its time. The node has changed nothing yet, so each start asks again.
+	CheckSnapshot(taken time.Time) error
+	// Rewind is called once the engine has opened, before anything else reads its rows.
+	Rewind(*storage.Engine, archive.Events) error
+}
+
+// checkTime lets a Rewinder judge the time of the snapshot. It does nothing if either is nil, or if the snapshot does not record its time.
+func (r *nodeRestore) checkTime(by Rewinder) error {
+	if r == nil || by == nil || r.node == nil || r.node.Position == nil {
+		return nil
+	}
+	return by.CheckSnapshot(time.UnixMicro(r.node.Position.Time))
+}
 
 // putBack installs the snapshot's metadata in the data folder, which the caller has locked. The SSTables that carried the metadata are
 // removed last, so that a start after a crash repeats the restore.

@@ -102,7 +102,7 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats
 		err = n.gaps.Spare()
 	}
 	if err == nil && n.opts.Rewind != nil {
-		err = n.opts.Rewind(n.engine, tableevents.Archived{Log: n.events})
+		err = n.opts.Rewind.Rewind(n.engine, tableevents.Archived{Log: n.events})
 	}
 	if err != nil {
 		return stats, errors.Join(err, n.engine.Close())

@@ -13,7 +13,6 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"
-	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -31,8 +30,8 @@ type Options struct {
 	Wall func() time.Time
 	// Storage configures the engine, which uses the node's folder.
 	Storage storage.Options
-	// Rewind, unless nil, begins a restore to a point in time. It is called once the engine has opened, before anything else reads its rows.
-	Rewind func(*storage.Engine, archive.Events) error
+	// Rewind, unless nil, takes part in the start of a node that is restored to a point in time.
+	Rewind Rewinder
 	Disks  DiskOptions
 
 	ClusterName string

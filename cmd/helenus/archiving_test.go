@@ -1,14 +1,18 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // TestPointInTime truncates a table, then restores it to a point in time from archived commit log segments.
@@ -82,4 +86,80 @@ func TestPointInTime(t *testing.T) {
 		!strings.Contains(string(out), `commitlog_archiving.properties:1: unknown setting "archive_comand"`) {
 		t.Errorf("%v: %s", err, out)
 	}
+}
+
+// TestPointInTimeNeedsSchemaAndOlderSnapshot restores a snapshot of a whole node to times at which the archive has writes to a later column,
+// and to a later table. It then follows the advice of the refusal.
+func TestPointInTimeNeedsSchemaAndOlderSnapshot(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	dir := t.TempDir()
+	data, saved, archive := filepath.Join(dir, "data"), filepath.Join(dir, "saved"), filepath.Join(dir, "archive")
+	must(t, errors.Join(os.Mkdir(archive, 0o700), os.WriteFile(filepath.Join(dir, "cassandra.yaml"), nil, 0o600)))
+	port := spareport.Number(t)
+	node := func(properties string) *exec.Cmd {
+		must(t, os.WriteFile(filepath.Join(dir, "commitlog_archiving.properties"), []byte(properties), 0o600))
+		return command(t, "start", "--config", filepath.Join(dir, "cassandra.yaml"), "--data-dir", data, "--port", "0", "--admin-port", port)
+	}
+	now := func() string {
+		return "restore_directories=" + archive + "\nrestore_point_in_time=" + time.Now().UTC().Format("2006:01:02 15:04:05.000000") + "\n"
+	}
+	n := start(t, node("archive_command=/bin/cp %path "+archive+"/%name\n"))
+	r := dialRaw(t, n.addr)
+	queries := func(statements ...string) {
+		for _, text := range statements {
+			r.query(text)
+		}
+	}
+	queries("CREATE KEYSPACE b WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE b.old (k int PRIMARY KEY)",
+		"CREATE TABLE b.gone (k int PRIMARY KEY)", "INSERT INTO b.gone (k) VALUES (1)", "DROP TABLE b.gone")
+	early := now()
+	succeed(t, "nodetool", "-p", port, "snapshot", "-t", "night")
+	snapshots, _ := filepath.Glob(data + "/*/*/snapshots/night")
+	for _, from := range snapshots {
+		must(t, os.CopyFS(saved+strings.TrimPrefix(filepath.Join(from, "../.."), data), os.DirFS(from)))
+	}
+	queries("CREATE TABLE b.brief (k int PRIMARY KEY)", "INSERT INTO b.brief (k) VALUES (1)", "DROP TABLE b.brief", "INSERT INTO b.old (k) VALUES (1)")
+	time.Sleep(10 * time.Millisecond) // the record of a DROP has whole milliseconds
+	unchanged := now()
+	const id = "5a1c395e-b41f-11e5-9f22-ba0be0483c18"
+	changes := []string{"ALTER TABLE b.old ADD v int", "CREATE TABLE b.new (k int, c int, PRIMARY KEY (k, c)) WITH ID = " + id}
+	queries(changes[0], changes[1], "INSERT INTO b.old (k, v) VALUES (2, 2)", "INSERT INTO b.new (k, c) VALUES (3, 3)")
+	changed := now()
+	n.stop(t)
+
+	putBack := func() { must(t, errors.Join(os.RemoveAll(data), os.CopyFS(data, os.DirFS(saved)))) }
+	refuses := func(properties string, texts ...string) {
+		t.Helper()
+		for range 2 { // a supervisor starts the node again
+			out, err := node(properties).CombinedOutput()
+			if err == nil || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(string(out), text) }) {
+				t.Fatalf("%v, want %q:\n%s", err, texts, out)
+			}
+		}
+	}
+	serves := func(properties, query string, want ...string) {
+		t.Helper()
+		n = start(t, node(properties))
+		if got := dialRaw(t, n.addr).rows(query); !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", query, got, want)
+		}
+		n.stop(t)
+	}
+	putBack()
+	refuses(early, "after restore_point_in_time")
+	serves(unchanged, "SELECT k FROM b.old", "00000001")
+
+	putBack()
+	serves(changed+"restore_despite_gaps=true\n", "SELECT k FROM b.old", "00000001", "00000002")
+	serves(changed, "SELECT k FROM b.old", "00000001", "00000002") // the restore has ended, so the node starts as before
+
+	putBack()
+	refuses(changed, "a column of b.old", id, "restore_despite_gaps")
+	n = start(t, node(""))
+	r = dialRaw(t, n.addr)
+	queries(changes...)
+	n.stop(t)
+	serves(changed, "SELECT c FROM b.new", "00000003")
+	serves(changed, "SELECT v FROM b.old WHERE k = 2", "00000002")
 }

@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -32,9 +33,7 @@ type Target struct {
 	Flush  func(ctx context.Context, tables ...schema.UUID) error
 	// Admit returns an error if a table must not get rows now. The restore ends with that error.
 	Admit func(*schema.Table) error
-	// LateExpiry is true if the engine can store expiry times after 2038.
-	LateExpiry bool
-	// AcceptGaps lets the restore go on although writes are missing between two segments.
+	// AcceptGaps lets the restore go on although writes are missing between two segments, or are for tables or columns that the node lacks.
 	AcceptGaps bool
 
 	// Events may be nil. Snapshot is the position of the snapshot that the node has just been restored from, or nil.
@@ -107,6 +106,7 @@ func writeRestored(fsys vfs.FS, name string, marks []string) error {
 // Restore applies archived commit log segments as writes with their original timestamps, and flushes the result. The segments may come
 // from any node, and those of one node should come in the order of their names. Each segment is read before the next is requested.
 // Restore goes through the segments twice. If one is damaged or missing before the point in time, it applies nothing and returns a *DamageError.
+// If the node lacks a table or a column for a write before that time, it applies nothing and returns a *SchemaError.
 //
 // A mutation with any timestamp after the goal is skipped, and so is one that does not lead to the goal (see timeline). Existing data stay,
 // unless their table was emptied between their time and the goal. The later timestamp wins.
@@ -250,7 +250,7 @@ func (r *restore) record(ctx context.Context, rec commitlog.Record, at place) er
 			r.unknown[ids[i]] = true
 			continue
 		}
-		timestamp, expiresLate := timesOf(m)
+		timestamp, _ := newestOf(m)
 		limit, leads := r.line.limit(at, ids[i])
 		if timestamp > r.goal.Until || !leads {
 			r.stats.Later++
@@ -259,10 +259,6 @@ func (r *restore) record(ctx context.Context, rec commitlog.Record, at place) er
 		if timestamp > limit.Until {
 			r.stats.Abandoned++
 			continue
-		}
-		if expiresLate && !r.to.LateExpiry {
-			return fmt.Errorf("a write to %s.%s expires after January 2038, and this node would cut it short: start with storage_compatibility_mode: NONE",
-				m.Table.Keyspace, m.Table.Name)
 		}
 		if err := r.to.Admit(m.Table); err != nil {
 			return err
@@ -276,14 +272,21 @@ func (r *restore) record(ctx context.Context, rec commitlog.Record, at place) er
 	return r.to.Apply(ctx, keep)
 }
 
-// timesOf returns the greatest timestamp in a valid mutation, and whether a part of the mutation expires after 2038.
-func timesOf(m *request.Mutation) (most int64, expiresLate bool) {
-	most = row.NoTimestamp
-	late := func(expiry int64) bool { return expiry > row.LastExpiry && expiry != row.NoLocal }
+// anyTable stands in for a table that the node lacks. Reading the timestamps of a mutation needs only an upper limit for the number of
+// clustering columns.
+var anyTable = sync.OnceValue(func() *schema.Table { return &schema.Table{Clustering: make([]*schema.Column, 1<<10)} })
+
+// newestOf returns the greatest timestamp and the greatest column id in a valid mutation, whose table may be unknown.
+func newestOf(of *request.Mutation) (timestamp int64, column schema.ColumnID) {
+	m := *of
+	if m.Table == nil {
+		m.Table = anyTable()
+	}
+	timestamp = row.NoTimestamp
 	var x row.Row
 	for c := m.Changes(); c.Next(); {
 		if !c.Row && !c.Static {
-			most = max(most, c.Deletion.Timestamp)
+			timestamp = max(timestamp, c.Deletion.Timestamp)
 			continue
 		}
 		r := row.Reader{B: c.Encoded}
@@ -291,14 +294,13 @@ func timesOf(m *request.Mutation) (most int64, expiresLate bool) {
 			x.Clustering = r.Values(x.Clustering[:0], len(m.Table.Clustering))
 		}
 		r.Body(&x)
-		most = max(most, x.Liveness.Timestamp, x.Deletion.Timestamp)
-		expiresLate = expiresLate || late(x.Liveness.Expiry)
+		timestamp = max(timestamp, x.Liveness.Timestamp, x.Deletion.Timestamp)
 		for i := range x.Complex {
-			most = max(most, x.Complex[i].Timestamp)
+			timestamp = max(timestamp, x.Complex[i].Timestamp)
 		}
 		for i := range x.Cells {
-			most, expiresLate = max(most, x.Cells[i].Timestamp), expiresLate || late(x.Cells[i].Local)
+			timestamp, column = max(timestamp, x.Cells[i].Timestamp), max(column, x.Cells[i].Column)
 		}
 	}
-	return most, expiresLate
+	return timestamp, column
 }

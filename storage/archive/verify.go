@@ -50,6 +50,7 @@ func isUnreadable(name string, err error) bool {
 // It returns a *DamageError for the earliest damage, unless that lies after the restore's point in time. It also builds the timeline.
 func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error]) error {
 	var damages []placed[*DamageError]
+	var unfit []misfit
 	var previousName string
 	var at place
 	unnamed := logID(-1)
@@ -68,12 +69,14 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 		}
 		restorable := row.NoTimestamp
 		var found segmentEvents
+		misfits := segmentMisfits{}
 		s, err := commitlog.ReadSegment(r.to.FS, name, func(rec commitlog.Record) error {
-			ms, _, _ := r.decode(rec) // applying the record reports a failure
+			ms, ids, _ := r.decode(rec) // applying the record reports a failure
 			if timestamp := timeOf(ms); timestamp != row.NoTimestamp {
 				restorable = timestamp - 1 // the next write may have the same timestamp
 			}
 			found.collect(r.to.Events, ms, rec.Sequence)
+			misfits.collect(ms, ids, rec.Sequence, r.goal)
 			return nil
 		})
 		if err != nil && !isUnreadable(name, err) {
@@ -82,6 +85,7 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 		if err == nil { // a segment without a header is taken to follow the one before it
 			c, at = logs.of(s), r.line.add(s, unnamed, found)
 			r.places[s] = at
+			unfit = misfits.appendTo(unfit, at)
 		}
 		before := c.restorable
 		if restorable != row.NoTimestamp {
@@ -110,6 +114,9 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 	if len(damages) > 0 {
 		return slices.MinFunc(damages, func(a, b placed[*DamageError]) int { return cmp.Compare(a.event.Restorable, b.event.Restorable) }).event
 	}
+	if err := r.checkSchema(unfit); err != nil {
+		return err
+	}
 	logs.warnOfEnds(r.to.Log, r.goal.Until)
 	return nil
 }
@@ -119,7 +126,7 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 func timeOf(ms []request.Mutation) int64 {
 	for i := range ms {
 		if t := ms[i].Table; t != nil && !schema.IsSystem(t.Keyspace) {
-			at, _ := timesOf(&ms[i])
+			at, _ := newestOf(&ms[i])
 			return at
 		}
 	}

@@ -63,10 +63,6 @@ func (r *Root) Open(version *format.Folder) (err error) {
 // had been deleted, or if the whole node was restored from a backup.
 func (r *Root) KnowsOwnSSTables() bool { return !r.Restored && !r.ended.IsZero() }
 
-// KeepsLateExpiry reports whether new SSTables can store expiry times after 2038. Once the result is true, it stays true in every
-// compatibility mode.
-func (r *Root) KeepsLateExpiry() bool { return r.version.Version() >= format.V7 }
-
 // KnowsColumns reports whether the folder's format allows SSTables of ColumnCompressor. It does once any table has used that compressor.
 func (r *Root) KnowsColumns() bool { return r.version.Version() >= format.V13 }
 
@@ -84,7 +80,6 @@ func (r *Root) VersionFor(needs sstable.Needs) sstable.Version {
 	if r.Mode != format.Cassandra4 {
 		return needs.Version(sstable.OA)
 	}
-	needs.Late = needs.Late && r.KeepsLateExpiry()
 	return needs.Version(sstable.NB)
 }
 

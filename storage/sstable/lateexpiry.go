@@ -2,11 +2,6 @@ package sstable
 
 import "github.com/helenusdb/helenus/storage/row"
 
-// LateExpiry is the final part of the warning about expiry times after 2038. It is used on a node that writes only SSTables of version nb,
-// which cannot hold such times.
-const LateExpiry = "expire after 2038-01-19. The format nb cannot hold that: they expire on that day once a compaction or a cleanup " +
-	"has written them again. To keep the dates, set storage_compatibility_mode: NONE on all nodes before the data move in"
-
 // ExpiresLate reports whether the SSTable's statistics show data that expire after row.LastExpiry. Only the versions oa and da can hold
 // such times. The result may also be true for data that expire shortly before that limit.
 func (r *Reader) ExpiresLate() bool {

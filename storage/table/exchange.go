@@ -2,8 +2,6 @@ package table
 
 import (
 	"fmt"
-	"log/slog"
-	"path"
 	"slices"
 	"strings"
 
@@ -105,7 +103,6 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 		ts.gate.Unlock()
 	}
 	ts.checkLive(st)
-	ts.tellLateExpiry(files, old)
 	for _, f := range old {
 		ts.obsolete.add(f)
 	}
@@ -177,22 +174,6 @@ func (ts *Set) checkLive(st *Store) {
 	for _, t := range st.Current().SSTables {
 		invariant.Check(ts.manifest.IsLive(st.ID, t.Descriptor()), "%s/%v is read, but the manifest lacks it", st.Dir, t.Descriptor())
 	}
-}
-
-// ExpiryCapped is the warning that is logged when an SSTable with expiry times after 2038 is rewritten in a format that cannot hold them.
-const ExpiryCapped = "An SSTable is written again in the format nb. Its data that were to expire after 2038-01-19 now expire on that day"
-
-// tellLateExpiry logs a warning for each added or removed SSTable that has expiry times after 2038, if the engine cannot write such times.
-func (ts *Set) tellLateExpiry(added, removed []*File) {
-	tell := func(text string, files []*File) {
-		for _, f := range files {
-			if f.reader.ExpiresLate() && !ts.root.KeepsLateExpiry() {
-				ts.bg.Log.Warn(text, slog.String("sstable", path.Join(f.dir, f.Descriptor().String())))
-			}
-		}
-	}
-	tell("Some data of an SSTable "+sstable.LateExpiry, added)
-	tell(ExpiryCapped, removed)
 }
 
 // Prepare calls Events.Opened for an SSTable before it is passed to Exchange, so that Exchange has less to do. Prepare ignores errors,

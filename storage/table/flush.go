@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"path"
 	"slices"
 
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -209,10 +207,6 @@ func (ts *Set) writeMemory(st *Store, m *Memtable) (*File, error) {
 	d, err := st.NextName(sstable.NeedsOf(stats))
 	if err != nil {
 		return nil, err
-	}
-	if stats.ExpiresLate && d.Version == sstable.NB {
-		ts.bg.Log.Warn("A memtable is written in the format nb. Its data that were to expire after 2038-01-19 now expire on that day",
-			slog.String("sstable", path.Join(st.Dir, d.String())))
 	}
 	w, err := sstable.NewWriter(ts.root.FS, st.Dir, d, sstable.WriterOptions{
 		// Leave out columns that were never written, as Cassandra does. Otherwise every row would have to list the

@@ -25,7 +25,7 @@ type Archiving struct {
 	// Until is the greatest write timestamp that is restored, in the unit that clients use for timestamps. With math.MaxInt64, everything
 	// is restored.
 	Until int64
-	// DespiteGaps lets a restore go on although writes are missing between two segments.
+	// DespiteGaps lets a restore go on although its result will lack writes, or have some from after the point in time.
 	DespiteGaps bool
 
 	point time.Time // restore_point_in_time, or zero

@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // Cluster holds the clients for the admin endpoints of a cluster's nodes.
@@ -116,6 +117,14 @@ func (c *Cluster) keepsLateExpiry() bool {
 	return !slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.LateExpiry })
 }
 
+// checkExpiry returns an error if a node would shorten the TTLs in an SSTable.
+func (c *Cluster) checkExpiry(x *sstable.Reader) error {
+	if x.ExpiresLate() && !c.keepsLateExpiry() {
+		return errors.New("some data expire after 2038, and a node of an older version would shorten their TTLs: upgrade all nodes first")
+	}
+	return nil
+}
+
 // hasAll reports whether no node of the ring was left out.
 func (c *Cluster) hasAll() bool {
 	return !slices.ContainsFunc(c.layout().Nodes, func(x admin.LayoutNode) bool { return c.node(x.Host) == nil })
@@ -168,7 +177,7 @@ func (c *Cluster) shapeOn(n *node) (shape, error) {
 			b = schema.AppendChange(b, change)
 		}
 		for _, x := range c.nodes {
-			b = fmt.Appendln(b, admin.HashSpans(x.Spans[name]))
+			b = fmt.Appendln(b, admin.HashSpans(x.Spans[name]), admin.HashSpans(x.Held[name]))
 		}
 		out[name] = sha256.Sum256(b)
 	}

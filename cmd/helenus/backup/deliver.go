@@ -98,10 +98,8 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 		return err
 	}
 	defer d.reader.Close()
-	// Warn about data that expire after 2038 only when restoring from a backup store. Migrate has no store, and prints this warning
-	// earlier.
-	if d.store != nil && d.reader.ExpiresLate() && !d.cluster.keepsLateExpiry() {
-		d.Report.warnOnce(fmt.Sprintf("some data of %s.%s %s", d.table.Keyspace, d.table.Name, sstable.LateExpiry))
+	if err := d.cluster.checkExpiry(d.reader); err != nil {
+		return err
 	}
 	for _, r := range to {
 		if err = d.sendPart(ctx, r); err == nil {

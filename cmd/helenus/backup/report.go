@@ -2,7 +2,6 @@ package backup
 
 import (
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -20,19 +19,9 @@ type Report struct {
 	copied, skipped          int
 	copiedBytes, done, total int64
 	printed                  time.Time
-	warned                   []string
 }
 
 func (r *Report) printf(format string, args ...any) { fmt.Fprintf(r.Out, format+"\n", args...) }
-
-func (r *Report) warnOnce(text string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !slices.Contains(r.warned, text) {
-		r.warned = append(r.warned, text)
-		r.printf("Warning: %s", text)
-	}
-}
 
 func (r *Report) expect(bytes int64) {
 	r.total, r.printed = r.total+bytes, time.Now()

@@ -150,12 +150,7 @@ func (r *restorer) listSnapshot(from *foreign.Node, x *admin.Shipment, t *schema
 		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
-		found, err := listFolder(f.Dir, t, func(s *sstable.Reader) error {
-			if s.ExpiresLate() && !r.cluster.keepsLateExpiry() {
-				return errors.New("it has data that expire after 2038: restart all nodes of Helenus with storage_compatibility_mode: NONE")
-			}
-			return s.Fits(t)
-		})
+		found, err := listFolder(f.Dir, t, func(s *sstable.Reader) error { return cmp.Or(r.cluster.checkExpiry(s), s.Fits(t)) })
 		if err != nil {
 			return nil, err
 		}

@@ -24,8 +24,8 @@ func (c *Cluster) betweenTransactions(ctx context.Context, m *Manifest, try int,
 	for _, t := range s.ByID.All() {
 		needed = needed || t.Transactional() && slices.Contains(m.Keyspaces, t.Keyspace)
 	}
-	if needed && !c.hasAll() {
-		report.warnOnce("a node is down, so the backup may hold parts of the transactions that are under way")
+	if needed && !c.hasAll() && try == 0 {
+		report.printf("Warning: a node is down, so the backup may hold parts of the transactions that are under way")
 	}
 	if !needed || !c.hasAll() {
 		return snapshot()
