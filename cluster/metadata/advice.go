@@ -9,7 +9,7 @@ const loadCommand = "helenus sstable load --nodes HOST"
 // is not known, pass "". The text consists of whole sentences, and lacks the last full stop.
 func LoadAdvice(folder string) string {
 	return "To bring the rows of the old folder into the cluster, run `" + loadCommand + " " + cmp.Or(folder, "FOLDER") +
-		"`. Rows that were deleted since can come back with them, if their tombstones have been purged"
+		"` within gc_grace_seconds. Later it needs --force, because deleted rows could come back"
 }
 
 // SetAsideAdvice tells the operator what to do with a data folder that a node can no longer use. Nothing shows that other nodes have all

@@ -7,10 +7,12 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
@@ -18,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/storage/logfolder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/offline"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -34,7 +37,11 @@ type StoppedNode struct {
 	// Unread has an error for each part of the node's files that may hold rows, and could not be read.
 	Unread []error
 
-	lock io.Closer // nil if the folder cannot be locked
+	// inTouch is the last time at which the node is known to have got the cluster's writes.
+	inTouch time.Time
+	// oldestHint holds the time at which the oldest hint of each table was made.
+	oldestHint map[schema.UUID]time.Time
+	lock       io.Closer // nil if the folder cannot be locked
 }
 
 // IsNodeFolder reports whether dir is the data folder of a node.
@@ -43,7 +50,7 @@ func IsNodeFolder(fsys vfs.FS, dir string) bool { return exists(fsys, path.Join(
 // ReadStoppedNode reads the data folder dir without changing it. The list "others" names the node's directories outside that folder: for
 // its commit log, its hints or more SSTables. The node cannot start until Close.
 func ReadStoppedNode(fsys vfs.FS, dir string, others []string) (*StoppedNode, error) {
-	n := &StoppedNode{}
+	n := &StoppedNode{oldestHint: map[schema.UUID]time.Time{}}
 	if name := path.Join(dir, LockName); exists(fsys, name) {
 		// Any other error is ignored, because a disk that is mounted read-only cannot be locked.
 		if lock, err := fsys.Lock(name); err == nil {
@@ -59,6 +66,28 @@ func ReadStoppedNode(fsys vfs.FS, dir string, others []string) (*StoppedNode, er
 		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil
+}
+
+// CurrentUntil returns a time up to which the rows of a table in the folder have seen the cluster's deletions. A hint has seen none since
+// it was made.
+func (n *StoppedNode) CurrentUntil(t *schema.Table) time.Time {
+	if made, ok := n.oldestHint[t.ID]; ok && made.Before(n.inTouch) {
+		return made
+	}
+	return n.inTouch
+}
+
+// lastInTouch returns the last time at which a stopped node has heard of a peer. For a node without peers, it is the last time at which the
+// node has used its clock. Without either record, it is the year 1970.
+func lastInTouch(fsys vfs.FS, dir string) time.Time {
+	if at, ok := metadata.LastHeard(fsys, dir); ok {
+		return at
+	}
+	var past clock.Past
+	if smallfile.Clock.LoadJSON(fsys, dir, &past) != nil {
+		return time.Unix(0, 0)
+	}
+	return time.UnixMicro(past.Own)
 }
 
 // Close lets the node be started again.
@@ -90,7 +119,7 @@ func (n *StoppedNode) read(fsys vfs.FS, dir string, others []string) error {
 	if others, err = directoriesOf(fsys, log.Host, dir, others); err != nil {
 		return err
 	}
-	n.State = log.State
+	n.State, n.inTouch = log.State, lastInTouch(fsys, dir)
 	if n.Contents, err = offline.ReadContents(disks.New(fsys, append([]string{dir}, others...)...), dir, n.State.Schema); err != nil {
 		return err
 	}
@@ -162,15 +191,22 @@ func (n *StoppedNode) readLog(fsys vfs.FS, dir string, others []string, last *ma
 // readHints adds the hints in some directories to the unflushed writes. A hint is the only copy of a write at the level ANY. Hints of
 // counters are skipped: they hold only a part of a counter's sum, and a replica has applied them.
 func (n *StoppedNode) readHints(fsys vfs.FS, dirs []string) {
-	wanted := func(id schema.UUID) bool { return n.State.Schema.ByID.Has(id) && !n.State.Schema.ByID.At(id).Counter }
 	size := 0
 	for _, dir := range dirs {
 		n.note(hint.ReadAll(fsys, dir, func(h hint.Body) error {
 			if size += len(h); size > maxStoppedHints {
 				return fmt.Errorf("one load reads only %d MiB of hints: move the other files of hints aside, and load again", maxStoppedHints>>20)
 			}
-			_, mutations, _ := h.Created() // Add refuses the empty record of a malformed hint
-			return n.Add(mutations, wanted)
+			millis, mutations, _ := h.Created() // Add refuses the empty record of a malformed hint
+			return n.Add(mutations, func(id schema.UUID) bool {
+				if t := n.State.Schema.ByID.At(id); t == nil || t.Counter {
+					return false
+				}
+				if oldest, ok := n.oldestHint[id]; !ok || millis < oldest.UnixMilli() {
+					n.oldestHint[id] = time.UnixMilli(millis)
+				}
+				return true
+			})
 		}))
 	}
 }

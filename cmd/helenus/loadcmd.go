@@ -28,7 +28,7 @@ func loadCommand() *cobra.Command {
 			"exist. Its name comes from the path, KEYSPACE/TABLE. Name the folders of all replicas in one call.\n\n" +
 			"If the first FILE is the data folder of a stopped Helenus node, all its tables and roles are loaded, with the writes\n" +
 			"in its commit log and its hints. Further FILEs then name that node's other directories. The folder is only read.\n" +
-			"Rows that were deleted since can come back, if their tombstones have been purged.",
+			"A table fails if the folder is older than its gc_grace_seconds, because deleted rows could come back.",
 	}
 	f := cmd.Flags()
 	c.add(cmd)
@@ -38,7 +38,7 @@ func loadCommand() *cobra.Command {
 	f.IntVar(&o.Connections, "connections", 16, "statements at a time")
 	f.BoolVar(&o.SkipMissing, "skip-missing-columns", false, "leave out the columns that the table lacks")
 	f.StringSliceVar(&o.Only, "only", nil, "of a data folder, load only these, KEYSPACE[.TABLE],...")
-	f.BoolVar(&o.Force, "force", false, "with --only, also load what could undo a later change, such as a TRUNCATE")
+	f.BoolVar(&o.Force, "force", false, "with --only, also load what could undo a later change, such as a TRUNCATE or an old DELETE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if err := c.read(cmd, o.Connections, maxLoadConnections); err != nil {
 			return err

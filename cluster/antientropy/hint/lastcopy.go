@@ -57,5 +57,5 @@ func (k *Keeper) finish(f *file) {
 		return
 	}
 	k.opts.Log.Warn("Old or unreadable hints are set aside, because they may be the only copy of writes at ANY. To apply them, stop this node, "+
-		"copy its data folder, start the node, and run helenus sstable load --nodes HOST COPY. That can bring deleted rows back", slog.String("file", aside))
+		"copy its data folder, start the node, and run helenus sstable load --nodes HOST COPY. That needs --force, because it can bring deleted rows back", slog.String("file", aside))
 }

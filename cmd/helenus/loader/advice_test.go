@@ -2,14 +2,12 @@ package loader
 
 import (
 	"fmt"
-	"path"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/harness"
-	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // These tests follow the advice of nodes and of docs/recovery.md, and check that the rows return.
@@ -87,7 +85,8 @@ func TestExpiredHintsReturn(t *testing.T) {
 		r.must(r.Revive(t.Context(), r.Nodes[1]))
 		harness.Await(t, "the node warns", func() bool { return strings.Contains(r.Logged(), "hints are set aside") })
 		before := strings.Count(r.rows("t"), "{")
-		r.load(r.disk(0), NodeOptions{}, complete)
+		r.load(r.disk(0), NodeOptions{}, "--only k.t --force")
+		r.load(r.disk(0), NodeOptions{Only: []string{"k.t"}, Force: true}, complete)
 		if after := strings.Count(r.rows("t"), "{"); before == rows || after != rows {
 			t.Errorf("the table has %d rows before the load, and %d after it", before, after)
 		}
@@ -124,21 +123,9 @@ func TestRefilledRowsReturn(t *testing.T) {
 		<-time.After(20 * time.Second)
 		r.expect(map[string]string{"t": ""})
 
-		var readers []*sstable.Reader
-		for name := range r.files(disk, "data/k") {
-			if d, component, _ := sstable.ParseFile(path.Base(name)); component == sstable.CompData && strings.Contains(name, "/refilled-") {
-				reader, err := sstable.Open(disk, path.Dir(name), d)
-				r.must(err)
-				defer reader.Close()
-				readers = append(readers, reader)
-			}
-		}
-		if len(readers) == 0 {
-			t.Fatal("there is no snapshot")
-		}
 		o := r.options()
 		o.Keyspace, o.Table = "k", "rescued"
-		_, err := Load(harness.Context(t), readers, o)
+		_, err := Load(harness.Context(t), r.snapshot(disk, "refilled-"), o)
 		r.must(err)
 		for _, x := range r.query(0, cql.All, "SELECT JSON * FROM k.rescued") {
 			r.run("INSERT INTO k.t JSON '" + x + "'")

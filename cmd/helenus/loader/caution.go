@@ -2,18 +2,20 @@ package loader
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"regexp"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
 // caution keeps the load of an old data folder from undoing what has happened in the cluster since. Timestamps protect most newer data,
-// but they protect neither a truncation, nor a counter, nor the removal of a list element, nor a transactional table. A nil caution holds
+// but they protect neither a truncation, nor a counter, nor the removal of a list element. A nil caution holds
 // nothing back. The methods are safe for concurrent use.
 type caution struct {
-	// forced lets all writes pass. A transactional table is refused even then, because turning its mode off is always better.
+	// forced lets all writes pass.
 	forced bool
 	// truncated is the time of the table's last truncation in microseconds, or 0 if there was none.
 	truncated int64
@@ -26,13 +28,13 @@ type caution struct {
 // transactional matches the description of a table whose writes run as transactions.
 var transactional = regexp.MustCompile(`(?m)^\s*AND transactional_mode = '(full|mixed_reads)'`)
 
-// checkTimestamps returns an error if the cluster's table would replace the timestamps of the loaded writes with its own. The table's name
-// must be quoted.
-func (c *caution) checkTimestamps(s *session, table string) error {
-	if c == nil {
-		return nil
-	}
+// checkTimestamps returns an error if the cluster's table would replace the timestamps of the loaded writes with its own. No flag overrides
+// that, because turning the mode off is always better. The table's name must be quoted.
+func checkTimestamps(s *session, table string) error {
 	res, err := s.conn.Query("DESCRIBE TABLE " + table)
+	if e, ok := errors.AsType[*cql.Error](err); ok && (e.Code == cql.CodeSyntax || e.Code == cql.CodeInvalid) {
+		return nil // a server without DESCRIBE, such as Cassandra 3, has no transactions either
+	}
 	if err == nil && len(res.Rows) > 0 && transactional.Match(bytes.Join(res.Rows[0], nil)) {
 		return fmt.Errorf("transactions choose their own timestamps, so old rows would overwrite newer ones. Run ALTER TABLE %s WITH "+
 			"transactional_mode = 'off', load again, and set the mode back", table)

@@ -83,7 +83,7 @@ func (in *input) load(ctx context.Context, o Options) (Counts, error) {
 	}
 	to, err := matchTable(sessions[0], t, &o)
 	if err == nil {
-		err = in.caution.checkTimestamps(sessions[0], to.name)
+		err = checkTimestamps(sessions[0], to.name)
 	}
 	if err != nil {
 		return Counts{}, err

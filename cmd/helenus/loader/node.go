@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/node"
 	"github.com/helenusdb/helenus/cql"
@@ -43,7 +44,8 @@ type nodeLoad struct {
 
 // LoadNode writes the rows of a stopped Helenus node into a cluster: those of all its tables and its roles, whether they are in SSTables,
 // in the commit log or in hints. The cluster updates its views and indexes itself. The data folder dir is only read. If a file cannot be
-// read or a table cannot be written, LoadNode loads the rest and then returns an error. What it leaves out on purpose is no error.
+// read or a table cannot be written, LoadNode loads the rest and then returns an error. So it does for a table in which deleted
+// rows could come back. What else it leaves out on purpose is no error.
 func LoadNode(ctx context.Context, fsys vfs.FS, dir string, o NodeOptions) (err error) {
 	l := &nodeLoad{NodeOptions: o}
 	if l.node, err = node.ReadStoppedNode(fsys, dir, o.Directories); err != nil {
@@ -137,10 +139,20 @@ func (l *nodeLoad) admits(t *schema.Table) bool {
 		l.omit("%s, because it was dropped and created again. To load it, add --only %[1]s --force", nameOf(t))
 	case !l.related && t.Keyspace == authKeyspace:
 		l.omit("%s, because the folder seems to be from another cluster. To load its roles and passwords, add --only %s --force", nameOf(t), authKeyspace)
+	case l.related && l.mayHavePurged(t):
+		l.fail(fmt.Errorf("%s is left out, because the folder may lack its deletions since %s, and the cluster may have purged those tombstones after "+
+			"gc_grace_seconds. To load it, even if deleted rows come back, add --only %[1]s --force", nameOf(t), l.node.CurrentUntil(t).UTC().Format(time.RFC3339)))
 	default:
 		return true
 	}
 	return false
+}
+
+// mayHavePurged reports whether the cluster may have purged a tombstone of table t that the folder has never got.
+func (l *nodeLoad) mayHavePurged(t *schema.Table) bool {
+	// The table may have had the folder's shorter grace for a part of the time.
+	grace := min(l.target.grace[t.ID], time.Duration(t.Options.GCGraceSeconds)*time.Second)
+	return time.Since(l.node.CurrentUntil(t)) > grace
 }
 
 // loadTable loads one table, and prints the outcome. It prints nothing for a table without data.

@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
+	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -107,6 +108,22 @@ func (r *rig) files(disk vfs.FS, dir string) map[string]string {
 		all[name] = string(b)
 	}
 	return all
+}
+
+// snapshot opens the SSTables of the keyspace k in the snapshots whose tags begin with a prefix.
+func (r *rig) snapshot(disk vfs.FS, prefix string) (readers []*sstable.Reader) {
+	for name := range r.files(disk, "data/k") {
+		if d, component, _ := sstable.ParseFile(path.Base(name)); component == sstable.CompData && strings.Contains(name, "/snapshots/"+prefix) {
+			reader, err := sstable.Open(disk, path.Dir(name), d)
+			r.must(err)
+			r.T.Cleanup(func() { reader.Close() })
+			readers = append(readers, reader)
+		}
+	}
+	if len(readers) == 0 {
+		r.T.Fatal("there is no snapshot")
+	}
+	return readers
 }
 
 func (r *rig) options() Options {
@@ -215,6 +232,57 @@ func TestLaterChangesStay(t *testing.T) {
 		r.load(disk, NodeOptions{Only: []string{"k.typo"}}, "no table to load for k.typo")
 		r.load(disk, NodeOptions{Only: []string{"k"}, Force: true}, "if you need what was left out")
 		r.expect(map[string]string{"remade": "{k: 1, v: 1}", "truncated": "{k: 1, v: 1}", "early": "{k: 2, v: 2}", "n": "{k: 1, n: 1}", "l": "{k: 1, l: [2, 1]}"})
+	})
+}
+
+// TestOldFolderRevivesNothing loads the folder of a removed node before and after the grace of one table has passed.
+func TestOldFolderRevivesNothing(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		r := startRig(t, 3, 2, "")
+		r.run("CREATE TABLE k.short (k int PRIMARY KEY) WITH gc_grace_seconds = 300", "CREATE TABLE k.long (k int PRIMARY KEY)")
+		for k := range 20 {
+			r.run(fmt.Sprintf("INSERT INTO k.short (k) VALUES (%d)", k), fmt.Sprintf("INSERT INTO k.long (k) VALUES (%d)", k))
+		}
+		// Old rows are no reason to refuse.
+		<-time.After(400 * time.Second)
+		r.run("INSERT INTO k.long (k) VALUES (0)", "INSERT INTO k.long (k) VALUES (1)")
+		<-time.After(10 * time.Second)
+		disk := r.remove(2)
+		r.load(disk, NodeOptions{}, complete)
+
+		for k := range 20 {
+			r.run(fmt.Sprint("DELETE FROM k.short WHERE k = ", k))
+		}
+		<-time.After(400 * time.Second)
+		for _, command := range []string{"flush", "repair --full k", "compact k short"} {
+			r.Tool(0, command)
+			r.Tool(1, command)
+		}
+		r.load(disk, NodeOptions{}, "Failed: k.short is left out", "--only k.short --force", "k.long: ", "Keep data")
+		r.expect(map[string]string{"short": ""})
+		if r.load(disk, NodeOptions{Only: []string{"k.short"}, Force: true}, complete); r.rows("short") == "" {
+			t.Error("the tombstones were not purged")
+		}
+	})
+}
+
+// TestSSTablesSpareTransactionalTable loads the SSTables of one table, and not a whole folder.
+func TestSSTablesSpareTransactionalTable(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		r := startRig(t, 1, 1, "")
+		r.run("CREATE TABLE k.t (k int PRIMARY KEY, v int)", "INSERT INTO k.t (k, v) VALUES (1, 1)", "INSERT INTO k.t (k, v) VALUES (2, 1)")
+		r.Tool(0, "snapshot -t old k")
+		readers := r.snapshot(r.disk(0), "old")
+		r.run("TRUNCATE k.t", "ALTER TABLE k.t WITH transactional_mode = 'full'", "UPDATE k.t SET v = 2 WHERE k = 1")
+		o := r.options()
+		o.Keyspace, o.Table = "k", "t"
+		_, err := Load(harness.Context(t), readers, o)
+		r.says(fmt.Sprint(err), "transactional_mode = 'off'")
+		r.expect(map[string]string{"t": "{k: 1, v: 2}"})
+		r.run("ALTER TABLE k.t WITH transactional_mode = 'off'")
+		_, err = Load(harness.Context(t), readers, o)
+		r.must(err)
+		r.expect(map[string]string{"t": "{k: 1, v: 2} {k: 2, v: 1}"})
 	})
 }
 

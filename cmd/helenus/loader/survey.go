@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -16,13 +17,15 @@ type survey struct {
 	// tables holds the id of each table, by KEYSPACE.TABLE.
 	tables map[string]schema.UUID
 	hosts  []schema.UUID
+	// grace holds gc_grace_seconds of each table.
+	grace map[schema.UUID]time.Duration
 	// truncated holds the end of the millisecond in which each table was last truncated, in microseconds.
 	truncated map[schema.UUID]int64
 }
 
 // surveyCluster asks each node of o.Nodes, because a node knows only of the truncations since it has joined.
 func surveyCluster(ctx context.Context, o *Options) (*survey, error) {
-	v := &survey{tables: map[string]schema.UUID{}, truncated: map[schema.UUID]int64{}}
+	v := &survey{tables: map[string]schema.UUID{}, grace: map[schema.UUID]time.Duration{}, truncated: map[schema.UUID]int64{}}
 	for _, address := range o.Nodes {
 		if err := v.ask(ctx, address, o.Client); err != nil {
 			return nil, err
@@ -49,8 +52,10 @@ func (v *survey) ask(ctx context.Context, address string, o client.Options) erro
 		return err
 	}
 	return errors.Join(
-		each("SELECT id, keyspace_name, table_name FROM system_schema.tables", 2, func(id schema.UUID, r [][]byte) {
-			v.tables[string(r[0])+"."+string(r[1])] = id
+		each("SELECT id, keyspace_name, table_name, gc_grace_seconds FROM system_schema.tables", 3, func(id schema.UUID, r [][]byte) {
+			if v.tables[string(r[0])+"."+string(r[1])] = id; len(r[2]) == 4 {
+				v.grace[id] = time.Duration(binary.BigEndian.Uint32(r[2])) * time.Second
+			}
 		}),
 		each("SELECT host_id FROM system.peers_v2", 0, func(id schema.UUID, _ [][]byte) { v.hosts = append(v.hosts, id) }),
 		each("SELECT host_id, truncated_at FROM system.local", 1, func(id schema.UUID, r [][]byte) {
