@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -26,7 +27,7 @@ type Placements struct {
 func (s *State) Placements(self *ring.Node, old Placements) (Placements, error) {
 	p := Placements{state: s, byReplication: map[string]int{}}
 	var known immutable.Map[string, *schema.Keyspace]
-	if o := old.state; o != nil && o.Topology == s.Topology && o.AtRest() && s.AtRest() {
+	if o := old.state; o != nil && o.Topology == s.Topology && o.AtRest() && s.AtRest() && len(o.Debts)+len(s.Debts) == 0 {
 		known, p.byKeyspace, p.byReplication = o.Schema.Keyspaces, old.byKeyspace, maps.Clone(old.byReplication)
 		p.distinct = sliceutil.Append(p.distinct, old.distinct, s.renewed)
 	}
@@ -54,16 +55,34 @@ func (p *Placements) place(ks *schema.Keyspace, self *ring.Node) error {
 	if m := p.state.moveOfKeyspace(ks.Name); m != nil {
 		key = fmt.Sprint("move ", m.ID)
 	}
+	debtors := p.state.debtors(ks.Name)
+	if len(debtors) > 0 {
+		key = "owed " + ks.Name
+	}
 	if p.byReplication[key] == 0 {
 		x, err := p.state.Placement(ks, self)
 		if err != nil {
 			return err
+		}
+		if len(debtors) > 0 {
+			x = x.Owing(p.state.partitioner, debtors)
 		}
 		p.distinct = append(p.distinct, x)
 		p.byReplication[key] = len(p.distinct)
 	}
 	p.byKeyspace = p.byKeyspace.With(ks.Name, p.byReplication[key])
 	return nil
+}
+
+// debtors returns the nodes that owe rows of a keyspace, except those that were declared dead.
+func (s *State) debtors(keyspace string) (all []ring.Debtor) {
+	for _, d := range s.Debts[keyspace] {
+		n := s.Node(d.Holder)
+		if d.Stage == Owed && n != nil && !s.IsLost(n.ID) && !slices.ContainsFunc(all, func(x ring.Debtor) bool { return x.Node == n }) {
+			all = append(all, ring.Debtor{Node: n, Ranges: s.Held(n.ID, keyspace, Owed)})
+		}
+	}
+	return all
 }
 
 // Of returns the placement of a keyspace, or nil if there is no such keyspace.

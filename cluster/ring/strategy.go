@@ -121,6 +121,9 @@ type Placement struct {
 	shifted *atomic.Pointer[shifted]
 	// Switched lists the ranges that are moving and whose reads already use the new replicas.
 	Switched []token.Range
+	// owing, unless nil, is the result of ForRead above ONE. Only in that placement is hasDebtors set.
+	owing      *Placement
+	hasDebtors bool
 }
 
 // keptPlacements is how many placements a Topology remembers.
@@ -173,6 +176,8 @@ type Span struct {
 	Start, End         token.Token
 	OpenStart, OpenEnd bool
 	Replicas           []*Node
+	// Debtors lists the nodes that owe rows of the span. It is set only in a result of Placement.ForRead.
+	Debtors []*Node
 }
 
 // Spans returns the spans in token order, split where the ring wraps around. The slice is shared.

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/fair"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -52,6 +53,8 @@ type piece struct {
 	next     int
 	calls    []*call
 	good     int // the number of replicas that have answered
+	// awaitedDebtors counts the requests to debtors that have not ended.
+	awaitedDebtors int
 }
 
 // call is the request to one replica.
@@ -62,9 +65,11 @@ type call struct {
 	pieces []int
 	// spare is true if the replica was asked because another was late or had failed.
 	spare bool
-	ended bool
-	err   error
-	reply []byte
+	// debtor is true if the node is asked because it owes rows, and not as a replica.
+	debtor bool
+	ended  bool
+	err    error
+	reply  []byte
 
 	// While the replies are merged, this cursor holds the current position in this replica's reply.
 	cursor answer.Cursor
@@ -95,6 +100,7 @@ func (c *Coordinator) startGather(ctx context.Context, p *ring.Placement, rd *re
 	g.mu.Lock()
 	g.chooseLocked()
 	fresh := g.assignLocked(func(*piece) int { return g.need })
+	fresh = append(fresh, g.assignDebtorsLocked()...)
 	// A ranked search gets no byte limit, because it would have to begin again if an answer ended early.
 	if len(fresh)*answer.MaxBytes > waveBytes && rd.Nearest == nil {
 		g.maxBytes = max(waveBytes/len(fresh), leastBytes)
@@ -203,7 +209,7 @@ func (g *gather) speculateLocked() {
 // proceedAndUnlock finishes the read if all partitions or token ranges before position g.end have enough answers. Otherwise it sends the
 // given new requests. It releases g.mu in both cases.
 func (g *gather) proceedAndUnlock(ctx context.Context, fresh []*call) {
-	for g.met < g.end && g.pieces[g.met].good >= g.need {
+	for g.met < g.end && g.pieces[g.met].good >= g.need && g.pieces[g.met].awaitedDebtors == 0 {
 		g.met++
 	}
 	done := g.done
@@ -266,6 +272,11 @@ func (g *gather) take(x *call, reply []byte, err error) {
 		return
 	}
 	x.ended, x.reply, x.err = true, reply, err
+	if x.debtor {
+		g.takeDebtorLocked(x)
+		g.proceedAndUnlock(g.ctx, nil)
+		return
+	}
 	var fresh []*call
 	if err == nil {
 		for _, i := range x.pieces {
@@ -288,7 +299,7 @@ func (g *gather) take(x *call, reply []byte, err error) {
 func (g *gather) lack(x *piece) int {
 	n := g.need
 	for _, c := range x.calls {
-		if c.err == nil {
+		if c.err == nil && !c.debtor {
 			n--
 		}
 	}
@@ -299,12 +310,13 @@ func (g *gather) lack(x *piece) int {
 func (g *gather) errorOf(x *piece) error {
 	acks := newAcks(g.p, g.cl, g.c.self.DC, x.replicas)
 	failed := false
-	for _, c := range x.calls {
+	calls := sliceutil.Filter(x.calls, func(c *call) bool { return !c.debtor })
+	for _, c := range calls {
 		if c.good() {
 			acks.Ack(c.to)
 		}
 	}
-	for _, c := range x.calls {
+	for _, c := range calls {
 		if answer := answerOf(c.err); answer != nil {
 			return answer
 		}

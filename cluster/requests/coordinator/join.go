@@ -138,7 +138,7 @@ func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first 
 		}
 	}
 	// Nothing is merged if all versions are equal. A search at ONE also needs no merge, because the rows of any replica will do.
-	if parts == nil || g.kind == AskMatches && g.need == 1 && g.rd.Nearest == nil {
+	if parts == nil || g.kind == AskMatches && g.need == 1 && !g.p.HasDebtors() && g.rd.Nearest == nil {
 		return nil
 	}
 	if err := block.Paid.Take(2 * len(encoded) * len(parts)); err != nil {
@@ -153,6 +153,9 @@ func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first 
 	for i, part := range parts {
 		if g.kind == AskMatches {
 			p.Doubted = p.Doubted || !answer.Shows(part, p)
+			continue
+		}
+		if calls[i].debtor { // it is about to remove its rows
 			continue
 		}
 		theirs := &answer.Answer{}

@@ -30,7 +30,7 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 		terms = append([]request.Filter{term}, terms...)
 	}
 	layout := row.NewLayout(rd.Table)
-	if p.BlockFor(cl, c.self.DC) == 1 {
+	if p.AsksOne(cl, c.self.DC) {
 		return row.LiveFilter(merge.Rows(ctx, layout, c.newSearch(ctx, p, rd, cl, pause)), rd.Table, rd.Now), nil
 	}
 	loose, ofRows := candidates(rd)

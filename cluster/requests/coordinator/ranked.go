@@ -17,7 +17,7 @@ import (
 // here. It sends the requests at once, so that the searches of a hybrid statement share one round trip. Above ONE, each row that the
 // replicas did not all find with the same cells is read again.
 func (c *Coordinator) readRanked(ctx context.Context, p *ring.Placement, asked *request.Read, cl cql.Consistency) (row.Iterator, error) {
-	alone := p.BlockFor(cl, c.self.DC) == 1
+	alone := p.AsksOne(cl, c.self.DC)
 	if !alone { // only whole rows can be compared
 		asked.Nearest.Brief = false
 	}

@@ -112,7 +112,7 @@ func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consiste
 	serial := cl.IsSerial() && rd.Keys != nil
 	// A serial read needs a Paxos round even if there is only one replica. That replica may have accepted a proposal, and not have applied
 	// it yet.
-	local = p.BlockFor(cl, c.self.DC) == 1 && (!serial || isAlone(p))
+	local = p.AsksOne(cl, c.self.DC) && (!serial || isAlone(p))
 	var one [1][]*ring.Node // saves the read of one partition an allocation
 	for _, replicas := range c.replicaSetsIn(one[:0], p, rd) {
 		if serial {

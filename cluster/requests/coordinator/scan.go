@@ -81,7 +81,7 @@ type fetched struct {
 }
 
 func (c *Coordinator) newScan(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) *scan {
-	s := &scan{c: c, ctx: ctx, p: p, rd: rd, cl: cl, start: c.startBlock, keys: rd.Keys, rest: rd.Range, ranged: rd.Keys == nil}
+	s := &scan{c: c, ctx: ctx, p: p.ForRead(cl), rd: rd, cl: cl, start: c.startBlock, keys: rd.Keys, rest: rd.Range, ranged: rd.Keys == nil}
 	s.size = sizer{rd: rd, most: mostPieces, keys: mostKeys}
 	switch a := rd.After; {
 	case a == nil:
@@ -132,7 +132,7 @@ func (s *scan) ask(ahead bool) {
 // renew switches the scan to the newest placement, because a node may leave the ring during a long scan.
 func (s *scan) renew() {
 	if p := s.c.cluster.Placement(s.rd.Table); p != nil && p.Epoch != s.p.Epoch {
-		s.p = p
+		s.p = p.ForRead(s.cl)
 	}
 }
 
@@ -164,16 +164,19 @@ func (s *scan) send(w *wave, ahead bool) {
 }
 
 // replicasOf returns the replicas for a read, if one set of replicas serves the whole read. That is the case for a single partition, and
-// for token ranges that all have the same replicas. Otherwise it returns nil.
+// for token ranges that all have the same replicas. Otherwise it returns nil, and so it does if the read must also ask a debtor.
 func (s *scan) replicasOf(rd *request.Read) []*ring.Node {
 	switch {
 	case len(rd.Keys) > 1:
 		return nil
 	case rd.Keys != nil:
-		return s.p.Replicas(s.c.token(rd.Keys[0]))
+		if tok := s.c.token(rd.Keys[0]); len(s.p.Debtors(tok)) == 0 {
+			return s.p.Replicas(tok)
+		}
+		return nil
 	}
 	spans := spansIn(s.p, rd.Range)
-	if slices.ContainsFunc(spans, func(x ring.Span) bool { return !sameNodes(x.Replicas, spans[0].Replicas) }) {
+	if slices.ContainsFunc(spans, func(x ring.Span) bool { return len(x.Debtors) > 0 || !sameNodes(x.Replicas, spans[0].Replicas) }) {
 		return nil
 	}
 	return spans[0].Replicas
