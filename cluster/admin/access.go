@@ -13,6 +13,7 @@ var (
 	GetAuthCacheConfigVerb                = declare[AuthCache, AuthCache]("getauthcacheconfig", 0)
 	SetAuthCacheConfigVerb                = declare[AuthCache, Nothing]("setauthcacheconfig", logged)
 	KeepSuperusersVerb                    = declare[Nothing, Roles]("keepsuperusers", logged)
+	CreatedRoleVerb                       = declare[Nothing, Roles]("createdrole", 0)
 	InvalidateRolesCacheVerb              = declare[Roles, Nothing]("invalidaterolescache", logged)
 	InvalidateCredentialsCacheVerb        = declare[Roles, Nothing]("invalidatecredentialscache", logged)
 	InvalidateNetworkPermissionsCacheVerb = declare[Roles, Nothing]("invalidatenetworkpermissionscache", logged)

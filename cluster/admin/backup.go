@@ -53,6 +53,11 @@ type Layout struct {
 	Epoch       uint64      `json:"epoch"`
 	// Owed lists the keyspaces in which some node has rows that their owners may lack.
 	Owed []string `json:"owed,omitempty"`
+	// Debtors lists, for a keyspace in Owed, the nodes that have those rows. It lacks a keyspace in which the owners may have deleted some
+	// of them.
+	Debtors map[string][]schema.UUID `json:"debtors,omitempty"`
+	// Held replaces Spans for a keyspace in which the node owes rows. It also has the token ranges of those rows.
+	Held map[string][]Span `json:"held,omitempty"`
 	// Moving says that token ranges are moving to other replicas.
 	Moving bool         `json:"moving"`
 	Nodes  []LayoutNode `json:"nodes"`
@@ -62,7 +67,7 @@ type Layout struct {
 	Spans map[string][]Span `json:"spans"`
 	// Intact has an entry for each table in which the node has lost rows. The entry lists the parts of the node's Spans that are whole.
 	Intact map[schema.UUID][]Span `json:"intact,omitempty"`
-	// LateExpiry says that the node can store expiry times after 2038.
+	// LateExpiry says that the node can store expiry times after 2038. Up to version 0.4.0, that depends on storage_compatibility_mode.
 	LateExpiry bool `json:"late_expiry,omitempty"`
 	// Encrypted says that the node encrypts its files.
 	Encrypted bool `json:"encrypted,omitempty"`
@@ -187,7 +192,9 @@ type RestoreStep struct {
 // RestoreState is the answer to the operation "restore".
 type RestoreState struct {
 	// Occupied says that the table already holds data which do not come from a restore of this backup.
-	Occupied bool     `json:"occupied,omitempty"`
+	Occupied bool `json:"occupied,omitempty"`
+	// Begun says that a restore of this backup into the table has begun and not ended.
+	Begun    bool     `json:"begun,omitempty"`
 	Staged   []string `json:"staged,omitempty"`
 	Imported bool     `json:"imported,omitempty"`
 	// Partitions, Rows and Sum are the results of the step RestoreTally. They give the numbers of live partitions and rows on the node,

@@ -187,6 +187,8 @@ type Import struct {
 	Extended     bool `json:"extended_verify,omitempty"`
 	Copy         bool `json:"copy_data,omitempty"`
 	KeepCaches   bool `json:"no_invalidate_caches,omitempty" noeffect:"nodetool import -c"`
+	// SkipDropped accepts SSTables whose values stay hidden because their column was dropped and added again.
+	SkipDropped bool `json:"skip_dropped,omitempty"`
 	// Refresh imports the SSTables that were put into the table's own folder, as nodetool refresh does.
 	Refresh bool `json:"refresh,omitempty"`
 }

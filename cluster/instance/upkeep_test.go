@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/localring"
@@ -81,7 +82,7 @@ func TestImportOfForeignRows(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
 		dir := t.TempDir()
-		s := startSite(t, 2, "", func(o *localring.Options) { o.Dir = dir })
+		s := startSite(t, 2, "auto_snapshot_ttl: 1m", func(o *localring.Options) { o.Dir = dir })
 		c := s.Login("")
 		s.Run(c, createKeyspace, createTable)
 		for k := range 100 {
@@ -96,7 +97,11 @@ func TestImportOfForeignRows(t *testing.T) {
 				t.Errorf("import %s: exit %d, %s", flags, code, out)
 			}
 		}
-		s.Tool(0, "import -p -t ks t "+folders[0])
+		_, advised, _ := strings.Cut(s.Tool(0, "import -p -t ks t "+folders[0]), "helenus sstable load --nodes HOST ")
+		time.Sleep(3 * time.Minute)
+		if kept, _ := filepath.Glob(strings.TrimSpace(advised) + "/*-Data.db"); len(kept) == 0 {
+			t.Errorf("the advised folder %q has no SSTables", advised)
+		}
 		s.Tool(0, "import -p -q ks t "+folders[0])
 		contains(t, s.Tool(0, "tablestats ks.t"), "SSTable count: 0")
 		contains(t, s.Tool(0, "listsnapshots"), "imported-")
@@ -114,6 +119,51 @@ func TestImportOfForeignRows(t *testing.T) {
 		check(t, s.Nodes[0].Start(t.Context()))
 		contains(t, s.Logged(), "Loaded SSTables that were copied")
 		harness.Await(t, "the start to remove the rows", func() bool { return strings.Contains(s.Tool(0, "tablestats ks.t"), "SSTable count: 0") })
+	})
+}
+
+// TestImportOfHiddenColumn imports snapshots from before and after a column was dropped and added again.
+func TestImportOfHiddenColumn(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := startSite(t, 1, "", func(o *localring.Options) { o.Dir = dir })
+		c := s.Login("")
+		step := func(statements ...string) {
+			time.Sleep(time.Second)
+			s.Run(c, statements...)
+			time.Sleep(time.Second)
+		}
+		snapshot := func(tag string) string {
+			s.Tool(0, "snapshot -t "+tag+" ks")
+			folders, _ := filepath.Glob(dir + "/*/ks/t-*/snapshots/" + tag)
+			return folders[0]
+		}
+		step(createKeyspace, createTable, "INSERT INTO ks.t (k, v) VALUES (1, 'old')")
+		before := snapshot("before")
+		step("ALTER TABLE ks.t DROP v", "ALTER TABLE ks.t ADD v text")
+		unchanged := snapshot("unchanged")
+		step("INSERT INTO ks.t (k) VALUES (2)")
+		written := snapshot("written")
+		check(t, os.Remove(written+"/schema.cql"))
+		step("TRUNCATE ks.t")
+
+		refused := func(command string) {
+			t.Helper()
+			out, code := s.TryTool(0, command)
+			if contains(t, out, "the column v was dropped", "--skip-dropped"); code == 0 || len(s.Run(c, "SELECT * FROM ks.t").Rows) > 0 {
+				t.Errorf("%s: exit %d, %s", command, code, out)
+			}
+		}
+		refused("import -p ks t " + before)
+		files, _ := filepath.Glob(before + "/nb-*")
+		for _, f := range files {
+			check(t, os.Link(f, filepath.Join(before, "../..", "nb-90"+strings.TrimPrefix(filepath.Base(f), "nb-"))))
+		}
+		refused("refresh ks t")
+		for _, arguments := range []string{"--skip-dropped ks t " + before, "ks t " + unchanged, "ks t " + written} {
+			s.Tool(0, "import -p "+arguments)
+		}
 	})
 }
 

@@ -199,11 +199,11 @@ func (n *Node) assembleUpkeep() {
 		Store: n.store, Coordinator: n.coord, Gaps: n.gaps, Events: n.events, Ballots: n.ballots,
 		PlainFS: n.disks.plain, Debts: n.Members.Debts, MoverData: n.Members.Data, Repairs: n.Repairs,
 		Salvager: n.salvager, NewPeerEvents: newPeerEvents, ChecksLogins: n.opts.ChecksLogins, Log: n.opts.Log,
-		Partitioner: n.opts.Partitioner, Restored: n.opts.Storage.Restored, Settings: n.settings,
+		Partitioner: n.opts.Partitioner, Restored: n.opts.Storage.Restored,
 	})
 	n.Tables = tableops.New(tableops.Options{
 		Life: n.life, Self: n.self, Cluster: n.view, Clock: n.clock, Engine: n.engine, Store: n.store, Replica: n.replica,
-		Coordinator: n.coord, Gaps: n.gaps, Events: n.events, Bar: n.bar, Disks: n.disks.Set, Folder: n.folder,
+		Coordinator: n.coord, Gaps: n.gaps, Events: n.events, Bar: n.bar, Disks: n.disks.Set,
 		Debts: n.Members.Debts, Encryption: n.Encryption, Gossiper: n.Gossiper, ImportRepairs: n.importRepairs, Members: n.Members,
 		MoverData: n.Members.Data, Salvager: n.salvager, Schemas: n.Schemas, Views: n.Views, Damaged: n.opts.Storage.Damaged,
 		ImportSource: n.disks.importSource, Parcel: n.snapshotParcel, SchemaAfterChange: n.SchemaAfterChange, Dir: n.opts.Dir,

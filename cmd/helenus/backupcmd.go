@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/helenusdb/helenus/cluster/migration/foreign"
 	"github.com/helenusdb/helenus/cmd/helenus/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/backup/objectstore"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
@@ -28,6 +29,9 @@ const (
 	defaultJobs = 4
 	maxJobs     = 16
 )
+
+// exitPartial is the exit code of a backup that is finished, but lacks rows. Repeating it at once would not help.
+const exitPartial = 3
 
 // storeCommand returns a command whose argument is the directory or bucket that holds the backups.
 func storeCommand(verb, short string, run func(context.Context, *cobra.Command, backup.Store) error) *cobra.Command {
@@ -158,10 +162,13 @@ func backupCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if fmt.Fprintf(bar, "Backup %s is %s: %v\n", o.Name, m.State(), o.Report); keep == 0 {
-			return nil
+		if fmt.Fprintf(bar, "Backup %s is %s: %v\n", o.Name, m.State(), o.Report); keep > 0 {
+			err = backup.Prune(ctx, s, m, int(keep), o.Report)
 		}
-		return backup.Prune(ctx, s, m, int(keep), o.Report)
+		if err == nil && m.IsPartial() {
+			return exitCode(exitPartial)
+		}
+		return err
 	})
 	f.add(cmd)
 	fs := cmd.Flags()
@@ -247,6 +254,12 @@ func restoreCommand() *cobra.Command {
 		if err := cmp.Or(err, checkReplication(o.Replication)); err != nil {
 			return usageError{err, cmd}
 		}
+		if o.Roles && excerpt != nil {
+			return usageError{errors.New("--roles does not go with --table or --as"), cmd}
+		}
+		if o.Roles && len(o.Keyspaces) > 0 {
+			o.Keyspaces = append(o.Keyspaces, foreign.AuthKeyspace)
+		}
 		var m *backup.Manifest
 		if !once {
 			if m, err = backup.Choose(ctx, s, name); err != nil {
@@ -277,8 +290,8 @@ func restoreCommand() *cobra.Command {
 	})
 	cmd.Long = cmd.Short + ". All nodes must be up.\n" +
 		"Missing keyspaces and tables are created. A table that exists must be empty, unless --merge is given. Roles and permissions\n" +
-		"are merged with those of the cluster, whose superusers keep their passwords. Keep clients from writing to the restored\n" +
-		"tables until the end. After a failure, run the same command to continue." + storeHelp
+		"are restored into another cluster that has no roles of its own, or with --roles. The cluster's superusers keep their passwords.\n" +
+		"Keep clients from writing to the restored tables until the end. After a failure, run the same command to continue." + storeHelp
 	f.add(cmd)
 	fs := cmd.Flags()
 	fs.StringVar(&name, "name", "", "name of the backup (default: the newest)")
@@ -286,7 +299,10 @@ func restoreCommand() *cobra.Command {
 	fs.StringSliceVar(&tables, "table", nil, "restore only this table, KEYSPACE.TABLE")
 	fs.StringVar(&as, "as", "", "restore the --table or the --keyspace under this name, beside the original")
 	fs.BoolVar(&once, "once", false, "do nothing if this cluster was restored from the store before, or has written backups there")
-	fs.BoolVar(&o.NoRoles, "no-roles", false, "leave out roles and permissions")
+	fs.BoolVar(&o.Roles, "roles", false, "merge in roles and permissions, even if that brings back dropped ones")
+	fs.BoolVar(&o.NoRoles, "no-roles", false, noRolesHelp)
+	cmd.MarkFlagsMutuallyExclusive("roles", "no-roles")
+	fs.BoolVar(&o.Partial, "partial", false, "restore a backup that is known to lack rows")
 	fs.StringToIntVar(&o.Replication, "replication", nil, "replicas of the keyspaces that are created, DC=N,... (default: as in the backup)")
 	fs.BoolVar(&o.Merge, "merge", false, "allow tables that have data; the newer timestamp wins")
 	fs.StringVar(&o.TempDir, "temp-dir", "", "folder for the SSTables on their way (default: the system's)")

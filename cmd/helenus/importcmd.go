@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -26,12 +27,18 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-const skipUnsupportedHelp = "leave out what Helenus does not have: functions outside of its subset of Java, triggers, custom indexes, SSTables that it cannot place"
+// These texts describe flags that several commands have.
+const (
+	skipUnsupportedHelp = "leave out what Helenus does not have: functions outside of its subset of Java, triggers, custom indexes, SSTables that it cannot place"
+	noRolesHelp         = "leave out roles and permissions"
+	partialHelp         = "go on although some ranges have no replica among the folders"
+)
 
 // importCommand imports a Cassandra node's data into the folder of a stopped node.
 func importCommand() *cobra.Command {
 	var f startFlags
 	var o foreign.Options
+	var noRoles, partial bool
 	def := config.Default()
 	cmd := &cobra.Command{
 		Use:   "import DIR...",
@@ -52,6 +59,9 @@ func importCommand() *cobra.Command {
 	fs.BoolVar(&o.Skip, "skip-unsupported", false, skipUnsupportedHelp)
 	fs.BoolVar(&o.IgnoreLog, "ignore-commitlog", false, "ignore a commit log that holds writes")
 	fs.BoolVar(&o.Roles, "roles", false, "also import roles, their passwords and their permissions")
+	fs.BoolVar(&noRoles, "no-roles", false, noRolesHelp)
+	cmd.MarkFlagsMutuallyExclusive("roles", "no-roles")
+	fs.BoolVar(&partial, "partial", false, partialHelp)
 	fs.BoolVar(&o.Import.Copy, "copy", true, "leave the files where they are; with --copy=false they are removed there once they are imported")
 	fs.BoolVar(&o.Import.NoVerify, "no-verify", false, "do not read every byte of the SSTables first")
 	fs.BoolVar(&o.Import.KeepLevel, "keep-level", false, "keep the levels of the SSTables")
@@ -70,13 +80,24 @@ func importCommand() *cobra.Command {
 		}
 		defer offerScratch(&o, "")()
 		// Check the source first, so that a failed import creates no folder.
-		found, err := foreign.Read(ctx, vfs.OS{}, dirs, o)
+		from, err := foreign.Read(ctx, vfs.OS{}, dirs, o)
 		if err != nil {
 			return err
 		}
+		found := from.Data
 		whole, err := migration.WholeSchema(found, o)
 		if err != nil {
 			return err
+		}
+		keyspaces := slices.DeleteFunc(whole.KeyspaceNames(), func(name string) bool {
+			return schema.IsSystem(name) && (name != foreign.AuthKeyspace || !o.Roles)
+		})
+		warnings, err := from.CheckCoverage(keyspaces, partial)
+		if !o.Roles && !noRoles {
+			err = errors.Join(err, found.CheckNoRoles(ctx, vfs.OS{}))
+		}
+		if err != nil {
+			return fmt.Errorf("%w\nNothing was imported", err)
 		}
 		b, err := instance.Divide(cfg)
 		if err != nil {
@@ -123,15 +144,9 @@ func importCommand() *cobra.Command {
 			}
 		}
 		printDifferences(cmd.OutOrStdout(), found)
-		if found.HasRoles() && !o.Roles {
-			log.Warn("Roles and permissions were not imported: run the command again with --roles to import them")
-		}
-		if !cfg.Tables.Masking && hasMasks(node.Schema()) {
-			log.Warn("Some columns have masks. Every role sees their clear values unless the node starts with dynamic_data_masking_enabled: true")
-		}
-		if found.Peers > 0 {
-			log.Warn(fmt.Sprintf("This was one of %d nodes of a cluster. The rows of other ranges are missing, and so are the writes that it has missed, "+
-				"even at QUORUM. Use helenus migrate with the folders of all nodes", found.Peers+1))
+		if peers := len(from.Missing()); peers > 0 {
+			log.Warn(fmt.Sprintf("This was one of %d nodes of a cluster, so the writes that it has missed are missing, even those at QUORUM. "+
+				"helenus migrate takes the folders of all nodes", peers+1), slog.String("details", strings.Join(warnings, "; ")))
 		}
 		for _, name := range found.Elsewhere(node.Schema(), cfg.DC) {
 			log.Warn(fmt.Sprintf("Keyspace %[1]s has no replica in this node's data center, so it is unavailable. Import into a new folder with "+
@@ -187,13 +202,4 @@ func makeView(ctx context.Context, node *node.Node, text string) error {
 		_, err = node.Schemas.ApplySchema(ctx, change)
 	}
 	return err
-}
-
-func hasMasks(s *schema.Snapshot) bool {
-	for _, t := range s.ByID.All() {
-		if slices.ContainsFunc(t.AllColumns(), func(c *schema.Column) bool { return c.Mask != nil }) {
-			return true
-		}
-	}
-	return false
 }

@@ -22,9 +22,12 @@ func TestImportAdvice(t *testing.T) {
 	source, data := t.TempDir(), t.TempDir()
 	unpack(t, east, source)
 	args := []string{"import", "--data-dir", data, filepath.Join(source, "data")}
-	code, _, errs := call(t, args...)
+	if code, _, errs := call(t, args...); code != 1 || !strings.Contains(errs, "--no-roles") {
+		t.Fatalf("without a choice of the roles: exit %d, %s", code, errs)
+	}
+	code, _, errs := call(t, append(args, "--no-roles")...)
 	_, alter, advised := strings.Cut(errs, "or run: ")
-	if code != 0 || !advised || !strings.Contains(errs, "again with --roles") {
+	if code != 0 || !advised {
 		t.Fatalf("exit %d, %s", code, errs)
 	}
 	if code, _, errs := call(t, append(args, "--roles")...); code != 0 || strings.Contains(errs, "--roles") {
@@ -55,7 +58,7 @@ func TestImportReadOnly(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	cmd := command(t, "import", "--dc", "east", "--data-dir", data, filepath.Join(source, "data"))
+	cmd := command(t, "import", "--no-roles", "--dc", "east", "--data-dir", data, filepath.Join(source, "data"))
 	if os.Geteuid() == 0 { // root ignores file modes
 		asNobody(t, cmd, source)
 	}

@@ -52,7 +52,7 @@ func TestImportAccountsForFiles(t *testing.T) {
 		unpack(t, east, source)
 		tables, _ := filepath.Glob(source + "/data/app/t-*")
 		c.change(tables[0])
-		code, out, errs := call(t, "import", "--data-dir", t.TempDir(), source+"/data")
+		code, out, errs := call(t, "import", "--no-roles", "--data-dir", t.TempDir(), source+"/data")
 		if (code != 0) != c.fails || !strings.Contains(out+errs, c.says) {
 			t.Errorf("%s: exit %d, %s%s", name, code, out, errs)
 		}

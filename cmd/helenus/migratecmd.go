@@ -40,6 +40,9 @@ func migrateCommand() *cobra.Command {
 	fs.StringVar(&reading.Snapshot, "snapshot", "", "take the snapshot of this name in each directory")
 	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "copy only these keyspaces")
 	fs.BoolVar(&reading.Roles, "roles", false, "also copy roles, their passwords and their permissions")
+	fs.BoolVar(&o.NoRoles, "no-roles", false, noRolesHelp)
+	cmd.MarkFlagsMutuallyExclusive("roles", "no-roles")
+	fs.BoolVar(&o.Partial, "partial", false, partialHelp)
 	fs.StringToIntVar(&o.Replication, "replication", nil, "replicas of the keyspaces that are created, DC=N,... (default: as in Cassandra)")
 	fs.BoolVar(&reading.Skip, "skip-unsupported", false, skipUnsupportedHelp)
 	fs.BoolVar(&reading.IgnoreLog, "ignore-commitlog", false, "ignore commit logs that hold writes")
@@ -71,6 +74,11 @@ func migrateCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if !reading.Roles && !o.NoRoles && !o.CompareOnly && len(o.Keyspaces) == 0 {
+			if err := from.CheckNoRoles(ctx, vfs.OS{}); err != nil {
+				return fmt.Errorf("%w\nNothing was changed", err)
+			}
+		}
 		c, err := f.connect(ctx, cmd)
 		if err != nil {
 			return err
@@ -79,8 +87,6 @@ func migrateCommand() *cobra.Command {
 		printDifferences(out, from.Data)
 		if reading.Roles && len(o.Keyspaces) > 0 {
 			o.Keyspaces = append(o.Keyspaces, "system_auth")
-		} else if !reading.Roles && from.HasRoles() {
-			fmt.Fprintln(out, "left out: roles and permissions, which --roles copies")
 		}
 		bar := progressbar.New(out, progressbar.Bytes)
 		defer bar.Close()

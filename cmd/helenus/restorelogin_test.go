@@ -67,7 +67,7 @@ func TestRestoreKeepsSuperuser(t *testing.T) {
 	n.stop(t)
 
 	up("default", "HELENUS_AUTHENTICATOR=PasswordAuthenticator")
-	if out := withToken("restore"); !strings.Contains(out, "the backup's passwords apply") {
+	if out := withToken("restore"); !strings.Contains(out, "the restored passwords apply") {
 		t.Errorf("the rule is not told:\n%s", out)
 	}
 	expect(false, "cassandra", "cassandra", "SHOW HOST")
@@ -82,4 +82,21 @@ func TestHashOfALine(t *testing.T) {
 	hash, err := cmd.Output()
 	must(t, err)
 	must(t, bcrypt.CompareHashAndPassword([]byte(strings.TrimSpace(string(hash))), []byte("secret")))
+}
+
+// TestMigrateKeepsSuperuser migrates roles with a login that the source has too. The source's password is the newer write.
+func TestMigrateKeepsSuperuser(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	source, port := t.TempDir(), spareport.Number(t)
+	unpack(t, east, source)
+	cmd := command(t, "start", "--port", "0", "--admin-port", port, "--data-dir", t.TempDir())
+	cmd.Env = append(cmd.Env, "HELENUS_SUPERUSER_NAME=ann", "HELENUS_SUPERUSER_PASSWORD=new", "HELENUS_MATERIALIZED_VIEWS_ENABLED=true",
+		"HELENUS_CREDENTIALS_VALIDITY=0ms", "HELENUS_ROLES_VALIDITY=0ms")
+	n := start(t, cmd)
+	defer n.stop(t)
+	mustMatch(t, succeed(t, "migrate", "--roles", "--replication", "datacenter1=1", "--host", "127.0.0.1:"+port, "-u", "ann", "-pw", "new", source+"/data"),
+		"(?s)keep their passwords: ann.*All 1 rows are equal")
+	host, cqlPort, _ := net.SplitHostPort(n.addr)
+	mustMatch(t, succeed(t, "cqlsh", host, cqlPort, "-u", "ann", "-p", "new", "-e", "LIST ROLES"), "readers")
 }

@@ -84,6 +84,8 @@ backup:
   flags: []
   # The name of a backup in the store, or "newest". helm install restores it into the new ring.
   restore: ""
+  # Whether that backup is restored even if it is partial, and so lacks rows.
+  restorePartial: false
   # Whether one pod for each node copies that node's share of a backup. It needs Kubernetes 1.29.
   perNode: false
   # How many backups the schedule keeps. 0 keeps all.

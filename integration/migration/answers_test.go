@@ -220,7 +220,7 @@ func backupBeforeSwitch(t *testing.T) {
 		}
 	}
 	p.steps("mirror")
-	expect(true, false, "backup", "--name", "early")
+	expect(true, true, "backup", "--name", "early")
 	p.steps("copy", "verify")
 	insist(t, p.to, "switch", "--accept-inexact")
 	expect(false, false, "backup", "--name", "late")
@@ -233,7 +233,8 @@ func backupBeforeSwitch(t *testing.T) {
 	}
 	p.steps("finish")
 	expect(true, true, "restore", "--merge", "--name", "early")
-	expect(true, false, "restore", "--merge", "--name", "early", "--keyspace", "shop")
+	expect(true, true, "restore", "--merge", "--name", "early", "--keyspace", "shop")
+	expect(true, false, "restore", "--merge", "--name", "early", "--partial")
 	expect(false, false, "restore", "--merge", "--name", "late")
 }
 

@@ -77,7 +77,7 @@ func upgradeInMigration(r *reader) {
 	r.start("$OLD start")
 	r.run("$NEW cqlsh 127.0.0.2", shop)
 	r.run("$OLD migrate mirror 127.0.0.2 && $OLD migrate copy && $OLD migrate verify", "")
-	r.expect(" partial ", "$NEW backup before >/dev/null && $NEW backup list before")
+	r.expect(" partial ", "$NEW backup before >/dev/null; [ $? = 3 ] && $NEW backup list before")
 	r.expect("Warning:", "$NEW migrate switch || $NEW migrate switch --accept-inexact")
 	r.expect(" complete ", "$NEW backup after >/dev/null && $NEW backup list after")
 	r.run("$OLD migrate back", "")

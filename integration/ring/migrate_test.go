@@ -84,6 +84,8 @@ func TestMigrate(t *testing.T) {
 	}
 	migrate(1, "name each node once", dirs[0], dirs[1], dirs[0])
 	migrate(1, "has no snapshot move", "--snapshot", "move", dirs[0])
+	migrate(1, "(?s)shop has no replica for.*--partial\nNothing was changed", dirs[3])
+	helenus(t, 1, "(?s)roles or passwords of their own.*--no-roles\nNothing was changed", append([]string{"migrate", "--host", r.Admin(0)}, dirs...)...)
 	files, _ := filepath.Glob(dirs[2] + "/shop/users/*-Data.db")
 	good, err := os.ReadFile(files[0])
 	must(t, err)
@@ -92,13 +94,13 @@ func TestMigrate(t *testing.T) {
 	must(t, os.WriteFile(files[0], bad, 0o644))
 	migrate(1, "(?s)shop.users.*The same command continues", dirs...)
 	must(t, os.WriteFile(files[0], good, 0o644))
-	migrate(0, `(?s)[1-9]\d* were there already.*shop.purged: 10 partitions.*`+allEqual+`.*Warning: some data of shop.late expire after 2038`, dirs...)
+	migrate(0, `(?s)[1-9]\d* were there already.*shop.purged: 10 partitions.*`+allEqual, dirs...)
 	expectContents(t, r, "migrated", want.Rows, want.Queries)
 	migrate(1, "(?s)has data.*--compare-only", dirs...)
 	migrate(0, allEqual, append(dirs, "--compare-only")...)
 
 	// The stale node alone has other rows, and the others lack a replica.
-	migrate(1, `(?s)do not cover the ring: those of 127.0.14.1, 127.0.14.2, 127.0.14.3 are missing.*shop has no replica for.*differs`, "--compare-only", dirs[3])
+	migrate(1, `(?s)do not cover the ring: those of 127.0.14.1, 127.0.14.2, 127.0.14.3 are missing.*shop has no replica for.*differs`, "--compare-only", "--partial", dirs[3])
 	migrate(0, `(?s)those of 127.0.14.4 are missing.*shop lacks a replica for`, "--compare-only", "--keyspace", "shop", dirs[0], dirs[1], dirs[2])
 	s := awaitLogin(t, r, 0)
 	defer start.CloseSession(s)
@@ -106,7 +108,7 @@ func TestMigrate(t *testing.T) {
 	migrate(1, `differs from the folders:\nshop.late on node .*\nshop.late on node .*\nIf`, append(dirs, "--compare-only")...)
 }
 
-// TestImportOfOneNode checks what helenus import says of a node that had peers, and of expiry times that it cannot write.
+// TestImportOfOneNode checks what helenus import says of a node that had peers, and that rewrites keep its expiry times after 2038.
 func TestImportOfOneNode(t *testing.T) {
 	sideBySide(t)
 	dirs, _ := unpackFourNodes(t)
@@ -115,19 +117,24 @@ func TestImportOfOneNode(t *testing.T) {
 		return strings.Contains(out, "expires_at")
 	})
 	data := t.TempDir()
-	helenus(t, 0, `(?s)expire after 2038-01-19.*one of 4 nodes.*helenus migrate`, "import", "--data-dir", data, dirs[late])
-	helenus(t, 0, `now expire on that day`, "sstable", "scrub", "--data-dir", data, "shop", "late")
-	helenus(t, 0, `"expires_at" : "2038-01-19T03:14:06Z"`, append([]string{"sstable", "dump"}, glob(data+"/shop/late-*")...)...)
+	helenus(t, 1, `(?s)shop has no replica for.*--partial.*Nothing was imported`, "import", "--no-roles", "--data-dir", data, dirs[late])
+	helenus(t, 0, `(?s)one of 4 nodes.*helenus migrate`, "import", "--no-roles", "--partial", "--data-dir", data, dirs[late])
+	want := dumpedExpiries(dirs[late] + "/shop/late-*")
+	expectUncut(t, want, len(want))
+	helenus(t, 0, "no partition lost", "sstable", "scrub", "--data-dir", data, "shop", "late")
+	if got := dumpedExpiries(data + "/shop/late-*"); !slices.Equal(got, want) {
+		t.Errorf("after a scrub: %q, want %q", got, want)
+	}
 
 	r := ringOfSize(t, 1)
 	s := connect(t, r)
 	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE shop WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE shop.late (k int PRIMARY KEY, v int)")
 	nodetool(t, r, 0, "import", "--copy-data", "shop", "late", glob(dirs[late] + "/shop/late-*")[0])
-	nodetool(t, r, 0, "upgradesstables", "shop", "late")
-	helenus(t, 0, `"expires_at" : "2038-01-19T03:14:06Z"`, append([]string{"sstable", "dump"}, glob(r.Dir(0)+"/data/shop/late-*")...)...)
-	if must(t, r.Kill(0)); !strings.Contains(r.Nodes[0].Log(), "now expire on that day") {
-		t.Errorf("the node does not say that it has changed expiry times:\n%s", r.Nodes[0].Log())
+	nodetool(t, r, 0, "upgradesstables", "-a", "shop", "late")
+	must(t, r.Nodes[0].Stop())
+	if got := dumpedExpiries(r.Dir(0) + "/data/shop/late-*"); !slices.Equal(got, want) {
+		t.Errorf("after a compaction: %q, want %q", got, want)
 	}
 }
 

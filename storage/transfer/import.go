@@ -34,6 +34,8 @@ type ImportOptions struct {
 	Copy bool
 	// Again makes the import skip SSTables that are already live, so that an interrupted import can be repeated.
 	Again bool
+	// RefuseHidden refuses SSTables from before a column was dropped and added again (see ErrHidden).
+	RefuseHidden bool
 }
 
 // ErrForeign is wrapped by the error for an SSTable that has partitions in the token ranges of ImportOptions.Foreign.
@@ -131,6 +133,11 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 			return 0, fmt.Errorf("%s: %w", path.Join(dir, d.String()), err)
 		}
 		list = append(list, w)
+	}
+	if o.RefuseHidden {
+		if err := tr.checkHidden(st.Schema(), dir, found); err != nil {
+			return 0, err
+		}
 	}
 	if dir != st.Dir && tr.needsRewrite(st.Schema()) {
 		return len(list), tr.takeResumably(ctx, st, dir, list, o.Copy)

@@ -25,6 +25,10 @@ type Adoption struct {
 // Refresh imports the SSTables that an operator put into the table's own folder and returns their number. After an
 // error none was imported. Source: nodetool refresh.
 func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) {
+	return tr.refresh(ctx, table, ImportOptions{RefuseHidden: true})
+}
+
+func (tr *Service) refresh(ctx context.Context, table schema.UUID, o ImportOptions) (int, error) {
 	st, end, err := tr.begin(ctx, table)
 	if err != nil {
 		return 0, err
@@ -40,13 +44,13 @@ func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) 
 	if err != nil || len(fresh) == 0 {
 		return 0, err
 	}
-	return tr.take(ctx, st, st.Dir, fresh, ImportOptions{})
+	return tr.take(ctx, st, st.Dir, fresh, o)
 }
 
 // FinishAdoption loads the SSTables of a table in Adoption.ToRefresh, and returns their number. It sets aside those that it cannot load,
 // unless ctx has ended the start.
 func (tr *Service) FinishAdoption(ctx context.Context, table schema.UUID) (int, error) {
-	count, err := tr.Refresh(ctx, table)
+	count, err := tr.refresh(ctx, table, ImportOptions{})
 	if st := tr.tables.Get(table); st != nil && ctx.Err() == nil {
 		st.SetUnlistedAside(folder.WhyNotLoaded)
 	}

@@ -68,6 +68,9 @@ func (s *Staging) Occupied() bool {
 	return holdsNewer(s.store, newest)
 }
 
+// Begun reports whether some attempt of the job has begun, and the job has not ended.
+func (s *Staging) Begun() bool { return s.has(path.Dir(s.dir)) }
+
 // newestOf returns the greatest timestamp in those marks of a job's folder whose names have the given beginning.
 func newestOf(fsys vfs.FS, job, beginning string) (newest int64, known bool) {
 	newest = row.NoTimestamp

@@ -72,8 +72,6 @@ type Data struct {
 	// Replication holds the replication options of each keyspace, system_auth among them. It lacks the keyspaces whose rows are not placed
 	// by the nodes' tokens.
 	Replication map[string]map[string]string
-	// Peers is the number of other nodes that the Cassandra node knew. Only Read sets it.
-	Peers int
 }
 
 // Schema returns the schema without the materialized views.
@@ -83,11 +81,6 @@ func (f *Data) Schema() (*schema.Snapshot, error) {
 
 // AuthKeyspace holds roles and permissions. It is the only system keyspace that can be imported.
 const AuthKeyspace = "system_auth"
-
-// HasRoles reports whether the directories hold the tables of roles.
-func (f *Data) HasRoles() bool {
-	return slices.ContainsFunc(f.Tables, func(x folder.Listed) bool { return x.Keyspace == AuthKeyspace })
-}
 
 // Elsewhere returns the imported keyspaces that have no replica in the given data center, according to the given schema. A single node in
 // that data center cannot serve them.
@@ -107,7 +100,7 @@ func (f *Data) Elsewhere(s *schema.Snapshot, dc string) (keyspaces []string) {
 
 // Read inspects the data directories of one drained Cassandra node without changing them. It checks everything
 // except the contents of the SSTables.
-func Read(ctx context.Context, fsys vfs.FS, dirs []string, o Options) (*Data, error) {
+func Read(ctx context.Context, fsys vfs.FS, dirs []string, o Options) (*Cluster, error) {
 	folders, err := tableFolders(fsys, dirs)
 	if err == nil && o.Snapshot != "" {
 		folders, err = snapshotFolders(fsys, dirs[0], folders, o.Snapshot)
@@ -115,21 +108,20 @@ func Read(ctx context.Context, fsys vfs.FS, dirs []string, o Options) (*Data, er
 	if err != nil {
 		return nil, err
 	}
-	f := &Data{Tables: folders}
-	alone := &Cluster{Data: f, Nodes: []*Node{{Folders: folders}}}
+	n, err := readNode(ctx, fsys, dirs[0], folders)
+	if err != nil { // the rows are of use without the node's place in its ring
+		n = &Node{Dir: dirs[0], Folders: folders}
+	}
+	alone := &Cluster{Data: &Data{Tables: folders}, Nodes: []*Node{n}}
 	if err := alone.inspect(ctx, fsys, [][]string{dirs}, o); err != nil {
 		return nil, err
-	}
-	// An error is ignored, because the number of peers is used only for a warning.
-	if n, err := readNode(ctx, fsys, dirs[0], f.Tables); err == nil {
-		f.Peers = len(n.Peers)
 	}
 	if !o.IgnoreLog && o.Snapshot == "" {
 		if err := checkLogs(fsys, dirs); err != nil {
 			return nil, err
 		}
 	}
-	return f, nil
+	return alone, nil
 }
 
 // CheckSupported returns an error if the data have unsupported objects and o.Skip does not allow leaving them out.

@@ -7,11 +7,13 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/feed"
+	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -19,7 +21,6 @@ import (
 	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
-	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -30,15 +31,10 @@ func (ops *Service) Layout() admin.Layout {
 	s := ops.opts.Cluster.State()
 	l := admin.Layout{
 		Host: ops.opts.Self.ID, Cluster: s.Cluster.Name, ClusterID: s.Cluster.ID, Partitioner: s.Cluster.Partitioner, Epoch: s.Epoch,
-		Moving: !s.Meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: ops.opts.Folder.Version() >= format.V7,
+		Moving: !s.Meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: true,
 		Encrypted: ops.opts.Encryption.Encrypts(),
 		Migrating: s.Meta.Migration.Keyspaces,
 		Feeds:     sliceutil.Map(s.Meta.Feeds, func(f *metadata.Feed) admin.SavedFeed { return feed.Save(s.Meta, f) }),
-	}
-	for name := range s.Meta.Debts {
-		if s.Meta.Debts.Any(name, metadata.Owed, metadata.Doubtful) {
-			l.Owed = append(l.Owed, name)
-		}
 	}
 	if len(l.Migrating) > 0 {
 		l.Switched = new(s.Meta.Migration.Phase == metadata.Deciding)
@@ -54,19 +50,43 @@ func (ops *Service) Layout() admin.Layout {
 			l.Spans[name] = ops.ownSpans(p)
 		}
 	}
+	ops.addDebts(&l, s)
 	if ops.opts.Gaps.Any() {
 		l.Intact = map[schema.UUID][]admin.Span{}
 		for _, t := range ops.opts.Engine.Tables() {
 			if lost, p := ops.opts.Gaps.Of(t), s.Placements.Of(t.Keyspace); len(lost) > 0 && p != nil {
-				l.Intact[t.ID] = ops.intactSpans(p, lost)
+				l.Intact[t.ID] = ops.spansOf(ops.ownRanges(p).Without(token.Union(ops.opts.Partitioner, lost...)))
 			}
 		}
 	}
 	return l
 }
 
-// intactSpans returns the token ranges that this node replicates, without those in which it has lost rows.
-func (ops *Service) intactSpans(p *ring.Placement, lost token.Ranges) []admin.Span {
+// addDebts adds to a layout who owes rows, and which rows this node owes.
+func (ops *Service) addDebts(l *admin.Layout, s *ringview.State) {
+	l.Debtors, l.Held = map[string][]schema.UUID{}, map[string][]admin.Span{}
+	for name, debts := range s.Meta.Debts {
+		p := s.Placements.Of(name)
+		if p == nil || !s.Meta.Debts.Any(name, metadata.Owed, metadata.Doubtful) {
+			continue
+		}
+		l.Owed = append(l.Owed, name)
+		if owed := s.Meta.Held(ops.opts.Self.ID, name, metadata.Owed); len(owed) > 0 {
+			l.Held[name] = ops.spansOf(token.Union(ops.opts.Partitioner, slices.Concat(ops.ownRanges(p), owed)...))
+		}
+		if s.Meta.Debts.Any(name, metadata.Doubtful) {
+			continue
+		}
+		for _, d := range debts {
+			if d.Stage == metadata.Owed {
+				l.Debtors[name] = append(l.Debtors[name], d.Holder)
+			}
+		}
+	}
+}
+
+// ownRanges returns the token ranges whose reads this node serves.
+func (ops *Service) ownRanges(p *ring.Placement) token.Ranges {
 	by := ops.opts.Partitioner
 	var own []token.Range
 	for _, s := range p.Spans() {
@@ -74,7 +94,13 @@ func (ops *Service) intactSpans(p *ring.Placement, lost token.Ranges) []admin.Sp
 			own = append(own, r)
 		}
 	}
-	return sliceutil.Map(token.Union(by, own...).Without(token.Union(by, lost...)), func(r token.Range) (span admin.Span) {
+	return token.Union(by, own...)
+}
+
+// spansOf converts token ranges to their form in the admin API.
+func (ops *Service) spansOf(ranges token.Ranges) []admin.Span {
+	by := ops.opts.Partitioner
+	return sliceutil.Map(ranges, func(r token.Range) (span admin.Span) {
 		if r.Start != by.Min() {
 			span.Start = new(by.Format(r.Start))
 		}
@@ -212,7 +238,7 @@ func (ops *Service) Restore(ctx context.Context, r admin.RestoreStep) (state adm
 	}
 	switch r.Step {
 	case admin.RestoreLook:
-		state.Occupied = area.Occupied()
+		state.Occupied, state.Begun = area.Occupied(), area.Begun()
 	case admin.RestoreBegin:
 		state.Staged, state.Imported, err = area.Begin(ctx)
 	case admin.RestoreImport:

@@ -1,11 +1,13 @@
 package tableops
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"iter"
 	"log/slog"
+	"path"
 	"slices"
 	"strings"
 
@@ -14,9 +16,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/migration/migrationbar"
 	"github.com/helenusdb/helenus/cluster/tables/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/transfer"
 )
@@ -31,6 +33,8 @@ func (ops *Service) RestoreLog(ctx context.Context, goal archive.Point, segments
 	}
 	return stats, err
 }
+
+const hiddenAdvice = "To get those values, import into a new table that has the same columns. To go without them, run nodetool import --skip-dropped"
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.
 func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table) (r admin.ImportResult, err error) {
@@ -48,6 +52,9 @@ func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table)
 	defer release()
 	if i.Refresh {
 		r.Imported, err = ops.opts.Engine.Transfers().Refresh(ctx, t.ID)
+		if errors.Is(err, transfer.ErrHidden) {
+			err = admin.Refused("Nothing was loaded, because %v. Move the files to another folder. %s", err, hiddenAdvice)
+		}
 		if release(); err == nil && r.Imported > 0 {
 			r.Warning, err = ops.afterImport(ctx, t)
 		} else if err == nil {
@@ -56,6 +63,7 @@ func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table)
 		return r, err
 	}
 	o := transfer.ImportOptions{KeepLevel: i.KeepLevel, KeepRepaired: i.KeepRepaired, NoVerify: i.NoVerify && !i.Extended, Values: i.Extended, Copy: i.Copy}
+	o.RefuseHidden = !i.SkipDropped
 	if !i.NoTokens {
 		o.Foreign = ops.opts.MoverData.Foreign(t)
 	}
@@ -82,6 +90,9 @@ func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table)
 		}
 		if errors.Is(err, transfer.ErrForeign) {
 			err = fmt.Errorf("%w. helenus sstable load sends them to their replicas; with --no-tokens this node takes only its own", err)
+		}
+		if errors.Is(err, transfer.ErrHidden) {
+			err = fmt.Errorf("%w. %s", err, hiddenAdvice)
 		}
 		r.Imported += count
 		log := ops.opts.Log.With(slog.String("keyspace", t.Keyspace), slog.String("table", t.Name), slog.String("directory", dir))
@@ -124,43 +135,59 @@ func (ops *Service) RefreshAtStart(t *schema.Table) {
 
 func (ops *Service) afterImport(ctx context.Context, t *schema.Table) (warning string, err error) {
 	ops.opts.Replica.Voter().Distrust()
-	err = errors.Join(ops.dropForeign(ctx, t), ops.opts.Views.RefillViews(ctx, t))
-	return ops.opts.ImportRepairs.Now(t), err
+	advice, err := ops.dropForeign(ctx, t)
+	err = errors.Join(err, ops.opts.Views.RefillViews(ctx, t))
+	return strings.TrimSpace(advice + "\n" + ops.opts.ImportRepairs.Now(t)), err
 }
 
 // dropForeign removes those imported rows of table t for which this node is not a replica. The node would miss the deletions of such rows.
-// If the node later gained their token range, the deleted rows would come back.
-func (ops *Service) dropForeign(ctx context.Context, t *schema.Table) error {
+// If the node later gained their token range, the deleted rows would come back. If it has removed rows, the result "advice" tells the
+// operator how to bring them to their replicas.
+func (ops *Service) dropForeign(ctx context.Context, t *schema.Table) (advice string, err error) {
 	brought := ops.opts.Events.Records().Millis(tableevents.Imported, t.ID)
 	if brought <= ops.opts.Events.Records().Millis(tableevents.ImportSorted, t.ID) ||
 		!ops.opts.Cluster.HasPeers() || len(ops.opts.Cluster.InRing().Tokens) == 0 {
-		return nil
+		return "", nil
 	}
 	ranges, found := ops.opts.MoverData.Foreign(t), false
-	err := ops.opts.Store.EachLive(t, func(f *table.File) {
+	err = ops.opts.Store.EachLive(t, func(f *table.File) {
 		share, err := f.Reader().Share(ranges)
 		found = found || share > 0 || err != nil
 	})
 	if found {
-		// The snapshot does not depend on auto_snapshot, because nobody has asked for this removal, and the import has moved its files.
+		// The snapshot ignores auto_snapshot and never expires, because nobody has asked for this removal, and the import has moved its files.
 		var tag string
-		if tag, err = ops.opts.Store.KeepSnapshot(ctx, "imported-", "-"+t.Name, ops.opts.Settings.AtStart().Duration(tuning.AutoSnapshotTTL), t); err == nil {
-			log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
-			log.Warn("The imported SSTables have rows of which this node is no replica. It removes them; helenus sstable load sends rows to their replicas")
+		if tag, err = ops.opts.Store.KeepSnapshot(ctx, "imported-", "-"+t.Name, 0, t); err == nil {
+			advice = "The imported SSTables have rows of which this node is no replica. It removes them, and keeps them in a snapshot. " +
+				"To send them to their replicas, run: helenus sstable load --nodes HOST " + strings.Join(ops.snapshotFolders(t, tag), " ")
+			ops.opts.Log.Warn(advice, slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
 			err = ops.opts.MoverData.Clean(ctx, []*schema.Table{t}, 0)
 		}
 	}
 	if err != nil {
-		return err
+		return advice, err
 	}
-	return ops.opts.Events.Note(tableevents.ImportSorted, brought, t.ID)
+	return advice, ops.opts.Events.Note(tableevents.ImportSorted, brought, t.ID)
+}
+
+// snapshotFolders returns the absolute paths of the folders in which a snapshot of a table has SSTables.
+func (ops *Service) snapshotFolders(t *schema.Table, tag string) (dirs []string) {
+	fsys := ops.opts.Disks.FS
+	for _, dir := range ops.opts.Disks.Places(path.Join(folder.Dir(ops.opts.Dir, t), folder.SnapshotsDir, tag)) {
+		if found, _ := sstable.List(fsys, dir); len(found) > 0 { // a data directory without files of the table lacks the folder
+			full, _ := fsys.Abs(dir) // the relative path is of use too
+			dirs = append(dirs, cmp.Or(full, dir))
+		}
+	}
+	return dirs
 }
 
 // DropAllForeign goes through all tables, and removes the imported rows that this node does not replicate. It runs when the node starts.
 // It thus covers SSTables that were copied in while the node was stopped, and imports that a crash has interrupted.
 func (ops *Service) DropAllForeign() {
 	for _, t := range ops.opts.Engine.Tables() {
-		if err := ops.opts.Store.UnlessGone(t, ops.dropForeign(ops.opts.Life, t)); err != nil && ops.opts.Life.Err() == nil {
+		_, err := ops.dropForeign(ops.opts.Life, t) // the log has the advice
+		if err = ops.opts.Store.UnlessGone(t, err); err != nil && ops.opts.Life.Err() == nil {
 			ops.opts.Log.Error("Imported rows of other nodes were not removed: run nodetool cleanup", slog.String("table", t.Keyspace+"."+t.Name), slog.Any("reason", err))
 		}
 	}

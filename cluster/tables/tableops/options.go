@@ -30,7 +30,6 @@ import (
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/disks"
-	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -49,7 +48,6 @@ type Options struct {
 	Events      *tableevents.Log
 	Bar         *migrationbar.Bar
 	Disks       *disks.Set
-	Folder      *format.Folder `nil:"in memory"`
 
 	Debts         *handover.Keeper
 	Encryption    *atrest.Service

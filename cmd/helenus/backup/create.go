@@ -173,7 +173,8 @@ func plan(ctx context.Context, c *Cluster, o *Options) (*Manifest, error) {
 		return nil, err
 	}
 	for _, n := range c.nodes {
-		m.Spans[n.Host] = n.Spans
+		m.Spans[n.Host] = maps.Clone(n.Spans)
+		maps.Copy(m.Spans[n.Host], n.Held)
 	}
 	if err := m.noteLacks(c); err != nil {
 		return nil, err

@@ -29,10 +29,11 @@ func (e Excerpt) renames() bool { return e.Keyspace != e.AsKeyspace || e.Table !
 // RestoreExcerpt restores one table or keyspace as Restore does. Under another name, each table gets a new id. No change feed is created.
 func RestoreExcerpt(ctx context.Context, c *Cluster, s Store, m *Manifest, e Excerpt, o RestoreOptions) error {
 	part, err := m.excerpt(e, c.layout().Schema, o.Report)
-	if err != nil {
+	lacks := sliceutil.Filter(m.lacks([]string{e.Keyspace}), func(l lack) bool { return l.table == "" || e.Table == "" || l.table == e.Table })
+	if err = cmp.Or(err, checkWhole(lacks, o.Partial)); err != nil {
 		return fmt.Errorf("%w\nNothing was changed", err)
 	}
-	defer o.Report.warnOf(sliceutil.Filter(m.lacks([]string{e.Keyspace}), func(l lack) bool { return l.table == "" || e.Table == "" || l.table == e.Table }))
+	defer o.Report.warnOf(lacks)
 	o.Keyspaces = part.Keyspaces
 	return Restore(ctx, c, s, part, o)
 }

@@ -60,12 +60,24 @@ func namesOf(all []lack, causes ...cause) []string {
 // partialIn returns the keyspaces and tables that make the backup partial.
 func (m *Manifest) partialIn() []string { return namesOf(m.lacks(m.Keyspaces), migrating, lost, owed) }
 
+// IsPartial reports whether the backup may lack whole ranges of rows.
+func (m *Manifest) IsPartial() bool { return len(m.partialIn()) > 0 }
+
+// checkWhole returns an error if one of the lacks makes a backup partial, unless the operator has accepted that.
+func checkWhole(all []lack, accepted bool) error {
+	reasons := reasonsOf(all, migrating, lost, owed)
+	if len(reasons) == 0 || accepted {
+		return nil
+	}
+	return fmt.Errorf("%s\nChoose another backup with --name, or give --partial to restore what this one has", strings.Join(reasons, "\n"))
+}
+
 // State returns "complete", or "partial" if the backup may lack whole ranges of rows, or "incomplete" if it has not been finished.
 func (m *Manifest) State() string {
 	switch {
 	case !m.Complete:
 		return "incomplete"
-	case len(m.partialIn()) > 0:
+	case m.IsPartial():
 		return "partial"
 	}
 	return "complete"
@@ -74,10 +86,15 @@ func (m *Manifest) State() string {
 // Warnings returns a line for each reason why the backup may lack rows.
 func (m *Manifest) Warnings() []string { return warningsOf(m.lacks(m.Keyspaces)) }
 
-func warningsOf(all []lack) (lines []string) {
-	for _, c := range []cause{migrating, lost, owed, skipped} {
+func warningsOf(all []lack) []string {
+	return sliceutil.Map(reasonsOf(all, migrating, lost, owed, skipped), func(reason string) string { return "Warning: " + reason })
+}
+
+// reasonsOf returns a sentence for each of the given causes that occurs among the lacks.
+func reasonsOf(all []lack, causes ...cause) (lines []string) {
+	for _, c := range causes {
 		if names := namesOf(all, c); len(names) > 0 {
-			lines = append(lines, "Warning: "+fmt.Sprintf(string(c), strings.Join(names, ", ")))
+			lines = append(lines, fmt.Sprintf(string(c), strings.Join(names, ", ")))
 		}
 	}
 	return lines
@@ -89,12 +106,25 @@ func (r *Report) warnOf(all []lack) {
 	}
 }
 
+// hasDebtors reports whether each node that owes rows of a keyspace, as far as node n knows, takes part in the backup and names those rows.
+func (c *Cluster) hasDebtors(n *node, keyspace string) bool {
+	debtors := n.Debtors[keyspace]
+	return len(debtors) > 0 && sliceutil.All(debtors, func(host schema.UUID) bool {
+		debtor := c.node(host)
+		return debtor != nil && len(debtor.Held[keyspace]) > 0
+	})
+}
+
 // noteLacks adds to the manifest what the nodes' layouts say about owed and lost rows. It is called before and after the snapshot. Rows
 // count as lost only in a range for which no node of the backup has a whole copy.
 func (m *Manifest) noteLacks(c *Cluster) error {
 	damaged := map[schema.UUID]bool{}
 	for _, n := range c.nodes {
-		m.Owed = sortedSet(append(m.Owed, among(n.Owed, m.Keyspaces)...))
+		for _, name := range among(n.Owed, m.Keyspaces) {
+			if !c.hasDebtors(n, name) {
+				m.Owed = sortedSet(append(m.Owed, name))
+			}
+		}
 		for id := range n.Intact {
 			damaged[id] = true
 		}

@@ -63,7 +63,8 @@ type Manifest struct {
 	Epoch       uint64      `json:"epoch"`
 	Keyspaces   []string    `json:"keyspaces"`
 	Schema      [][]byte    `json:"schema"`
-	// Spans holds the token ranges of each node, by keyspace. A restore skips the rows that a node had outside its ranges.
+	// Spans holds, by keyspace, the token ranges that each node replicated or of which it owed rows. A restore skips the rows that a node
+	// had outside these ranges.
 	Spans    map[schema.UUID]map[string][]admin.Span `json:"spans"`
 	SSTables []SSTable                               `json:"sstables"`
 	// Inventory lists the SSTables that each table had on each node at the moment of the snapshot. It is nil in backups by older versions
@@ -74,7 +75,8 @@ type Manifest struct {
 	LateExpiry bool `json:"late_expiry,omitempty"`
 	// Partial lists the keyspaces that may lack rows, because a live migration was still serving them from the source cluster.
 	Partial []string `json:"partial,omitempty"`
-	// Owed lists the keyspaces that may lack rows, because former replicas had not delivered those rows to their owners yet.
+	// Owed lists the keyspaces that may lack rows which former replicas had not delivered to their owners yet, and which Spans does not
+	// cover.
 	Owed []string `json:"owed,omitempty"`
 	// Lost lists, by keyspace, the tables in which all replicas of some range had lost rows. Earlier versions did not record that.
 	Lost map[string][]string `json:"lost,omitempty"`

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -33,6 +34,9 @@ func Migrate(ctx context.Context, c *Cluster, from *foreign.Cluster, s *schema.S
 	if err == nil {
 		changes, err = r.check(ctx)
 	}
+	if err == nil && !o.CompareOnly {
+		err = r.keepSuperusers(ctx)
+	}
 	if err != nil {
 		return fmt.Errorf("%w\nNothing was changed", err)
 	}
@@ -64,7 +68,10 @@ func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings
 	if err != nil {
 		return nil, err
 	}
-	id, late := sha256.New(), map[string]bool{}
+	if warnings, err = from.CheckCoverage(keyspaces, r.Partial); err != nil {
+		return nil, err
+	}
+	id := sha256.New()
 	for i, n := range from.Nodes {
 		// Make up a host id, because a data folder may not contain one.
 		host := schema.UUID{byte(i >> 8), byte(i)}
@@ -83,10 +90,7 @@ func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings
 				if class := x.Statistics().Partitioner; class != m.Partitioner {
 					return fmt.Errorf("it has partitioner %s, the cluster has %s", class, m.Partitioner)
 				}
-				if name := t.Keyspace + "." + t.Name; x.ExpiresLate() && !late[name] && !r.cluster.keepsLateExpiry() {
-					late[name], warnings = true, append(warnings, fmt.Sprintf("some data of %s %s", name, sstable.LateExpiry))
-				}
-				return x.Fits(t)
+				return cmp.Or(r.cluster.checkExpiry(x), x.Fits(t))
 			})
 			if err != nil {
 				return nil, err
@@ -100,7 +104,7 @@ func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings
 	}
 	// The id is derived from the folders' content, so a repeated run on the same folders continues the same restore.
 	m.ID = fmt.Sprintf("cassandra-%x", id.Sum(nil)[:12])
-	return append(coverage(from, keyspaces), warnings...), nil
+	return warnings, nil
 }
 
 // listFolder returns the SSTables in a table's folder, except for the ones that Cassandra's transaction logs mark as obsolete. It calls

@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path"
 	"slices"
@@ -120,6 +121,12 @@ func RestoreOnce(ctx context.Context, c *Cluster, s Store, name string, o Restor
 	if err != nil {
 		return nil, err
 	}
+	// A refused backup must leave no record, because the next run would choose it again.
+	if err := checkWhole(m.lacks(o.chosen(m.Keyspaces)), o.Partial); err != nil {
+		return nil, fmt.Errorf("%w\nNothing was changed", err)
+	}
+	// This cluster has never had the roles of the store's backups, so it has dropped none of them.
+	o.Roles = true
 	record = restoreRecord{Backup: m.Name, From: m.ClusterID}
 	unwritable := record.write(ctx, s, id)
 	if unwritable != nil {

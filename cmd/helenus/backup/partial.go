@@ -2,8 +2,6 @@ package backup
 
 import (
 	"context"
-	"fmt"
-	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 )
@@ -32,15 +30,4 @@ func (n *node) hasSwitched(ctx context.Context) bool {
 	defer cancel()
 	var status admin.MigrationStatus
 	return n.Call(ctx, admin.MigrationStatusVerb.Name, admin.Nothing{}, &status) == nil && status.Phase == "switched"
-}
-
-// checkWhole returns an error if the backup was made before a migration had switched, because a backup of the origin is then the one to
-// restore. There is no error if the operator has explicitly named the keyspaces to restore.
-func (m *Manifest) checkWhole(named []string) error {
-	names := namesOf(m.lacks(m.Keyspaces), migrating)
-	if len(names) == 0 || len(named) > 0 {
-		return nil
-	}
-	return fmt.Errorf("the backup may lack rows of %s, because a migration had not switched yet. Name the keyspaces to restore by --keyspace: it has %s",
-		strings.Join(names, ", "), strings.Join(m.Keyspaces, ", "))
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -19,8 +18,10 @@ import (
 type RestoreOptions struct {
 	// Keyspaces lists the keyspaces to restore. If it is empty, all keyspaces of the backup are restored.
 	Keyspaces []string
-	// NoRoles leaves out roles and permissions.
-	NoRoles bool
+	// Roles restores roles and permissions into any cluster, and NoRoles into none. Without either, restorer.chooseRoles decides.
+	Roles, NoRoles bool
+	// Partial accepts a source that is known to lack whole ranges of rows.
+	Partial bool
 	// Replication overrides the replication of the keyspaces that the restore creates. It maps each data center to its number of replicas,
 	// and may be empty.
 	Replication map[string]int
@@ -32,6 +33,13 @@ type RestoreOptions struct {
 	// its size in this folder.
 	TempDir string
 	Report  *Report
+}
+
+// chosen returns those of a backup's keyspaces that the options select.
+func (o *RestoreOptions) chosen(all []string) []string {
+	return sliceutil.Filter(all, func(name string) bool {
+		return (len(o.Keyspaces) == 0 || slices.Contains(o.Keyspaces, name)) && (!o.NoRoles || name != authKeyspace)
+	})
 }
 
 type restorer struct {
@@ -52,10 +60,13 @@ type restorer struct {
 // Restore loads a backup into a running cluster. After an error, calling Restore again with the same arguments continues where it stopped.
 func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOptions) error {
 	r := &restorer{RestoreOptions: o, cluster: c, store: s, manifest: m, occupied: "truncate or drop it, or give --merge"}
-	if err := m.checkWhole(o.Keyspaces); err != nil {
-		return fmt.Errorf("%w\nNothing was changed", err)
-	}
 	changes, err := r.check(ctx)
+	if err == nil && !o.Roles && !slices.Contains(o.Keyspaces, authKeyspace) {
+		err = r.chooseRoles(ctx)
+	}
+	if err == nil {
+		err = checkWhole(m.lacks(r.Keyspaces), o.Partial)
+	}
 	if err == nil {
 		err = r.keepSuperusers(ctx)
 	}
@@ -67,26 +78,6 @@ func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOpt
 		return fmt.Errorf("%w\nThe restore is not complete. Continue it with --name %s", err, m.Name)
 	}
 	r.restoreFeeds(ctx)
-	return nil
-}
-
-// keepSuperusers keeps the restored roles from replacing the logins of the cluster's superusers. One of them may be running the restore.
-func (r *restorer) keepSuperusers(ctx context.Context) error {
-	if !slices.ContainsFunc(r.sstables(), func(x SSTable) bool { return r.saved.ByID.At(x.TableID).Keyspace == authKeyspace }) {
-		return nil
-	}
-	var kept admin.Roles
-	err := r.cluster.nodes[0].Call(ctx, admin.KeepSuperusersVerb.Name, admin.Nothing{}, &kept)
-	switch refusal, ok := errors.AsType[*admin.Error](err); {
-	case ok && refusal.Kind == admin.KindArgument: // the verb has no arguments, so the node does not know it
-		r.Report.printf("Warning: the cluster has an older version, so the backup may replace the passwords of its superusers")
-	case err != nil:
-		return fmt.Errorf("the cluster's superusers: %w", err)
-	case len(kept.Roles) > 0:
-		r.Report.printf("The cluster's superusers keep their passwords: %s. In other roles, the later change wins", strings.Join(kept.Roles, ", "))
-	default:
-		r.Report.printf("No superuser of the cluster has a password of its own, so the backup's passwords apply")
-	}
 	return nil
 }
 
@@ -122,10 +113,10 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 	if r.partitioner, err = token.ByClass(m.Partitioner); err != nil {
 		return nil, err
 	}
-	if r.Keyspaces, err = choose(m.Keyspaces, r.Keyspaces); err != nil {
+	if _, err = choose(m.Keyspaces, r.Keyspaces); err != nil {
 		return nil, err
 	}
-	r.Keyspaces = slices.DeleteFunc(r.Keyspaces, func(name string) bool { return r.NoRoles && name == authKeyspace })
+	r.Keyspaces = sortedSet(r.chosen(m.Keyspaces))
 	if r.saved, err = decodeSchema(m.Schema); err != nil {
 		return nil, err
 	}

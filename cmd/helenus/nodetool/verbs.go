@@ -215,6 +215,7 @@ var verbs = joined(offeredVerbs(), tuningVerbs, maintenanceVerbs, authCacheVerbs
 		{names: []string{"-p", "--copy-data"}, help: "Copy data from source directories instead of moving them"},
 		{names: []string{"-q", "--quick"}, help: "Do a quick import without verifying sstables or checking tokens"},
 		{names: []string{"-r", "--keep-repaired"}, help: "Keep any repaired information from the sstables"},
+		{names: []string{"--skip-dropped"}, help: "Import although the values of a column stay hidden, because it was dropped and added again"},
 		{names: []string{"-t", "--no-tokens"}, help: "Don't verify that all tokens in the new sstable are owned by the current node"},
 		{names: []string{"-v", "--no-verify"}, help: "Don't verify new sstables"},
 	}},
@@ -518,7 +519,7 @@ func importTables(ctx context.Context, c *call) error {
 	r, done, err := ask(ctx, c, admin.ImportVerb, admin.ImportArguments{
 		Keyspace: c.params[0], Table: c.params[1], Import: admin.Import{
 			Directories: c.params[2:], KeepLevel: c.has("-l"), KeepRepaired: c.has("-r"), NoVerify: c.has("-v") || quick,
-			NoTokens: c.has("-t") || quick, Extended: c.has("-e"), Copy: c.has("-p"),
+			NoTokens: c.has("-t") || quick, Extended: c.has("-e"), Copy: c.has("-p"), SkipDropped: c.has("--skip-dropped"),
 		},
 	})
 	if err != nil {

@@ -27,6 +27,9 @@ spec:
       {{- else }}
       backoffLimit: 3
       {{- end }}
+      # A partial backup fails the job at once, because another attempt would lack the same rows.
+      podFailurePolicy:
+        rules: [{action: FailJob, onExitCodes: {operator: In, values: [3]}}]
       activeDeadlineSeconds: {{ $.Values.backup.deadlineSeconds | default 43200 | int }}
       template:
         metadata: {{ $metadata }}
@@ -60,5 +63,8 @@ spec:
     spec:
       {{- $once := `$(helenus restore --help | grep -o -m 1 -e --once)` }}{{/* early images of version 0.1.0 lack the flag */}}
       {{- $script := printf `until %s; do sleep 2; done; exec helenus restore %s --name "$NAME" %s` (include "helenus.whole" .) $ring $once }}
+      {{- if .Values.backup.restorePartial }}
+      {{- $script = print $script " --partial" }}
+      {{- end }}
       {{- include "helenus.task" (dict "root" . "store" true "script" $script) | nindent 6 }}
 {{- end }}

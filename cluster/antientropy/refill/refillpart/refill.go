@@ -31,7 +31,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/topology/stream"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
@@ -50,7 +49,6 @@ type Options struct {
 	Engine      *storage.Engine
 	Store       *localdata.Store
 	Coordinator *coordinator.Coordinator
-	Settings    *tuning.Store
 	Gaps        *refill.Gaps
 	Events      *tableevents.Log
 	Ballots     *ballots.Fetcher
@@ -136,9 +134,9 @@ func (rf *Service) AwaitRefill(ctx context.Context) {
 	rf.Filler.Await(ctx)
 }
 
-// snapshot implements refill.Options.Snapshot.
+// snapshot implements refill.Options.Snapshot. The snapshot never expires, because it may have the last copy of valid rows.
 func (rf *Service) snapshot(ctx context.Context, t *schema.Table) error {
-	tag, err := rf.opts.Store.KeepSnapshot(ctx, refill.SnapshotPrefix, "-"+t.Name, rf.opts.Settings.AtStart().Duration(tuning.AutoSnapshotTTL), t)
+	tag, err := rf.opts.Store.KeepSnapshot(ctx, refill.SnapshotPrefix, "-"+t.Name, 0, t)
 	rf.opts.Log.Warn("This node has old rows that the other replicas lack, and may have deleted and purged. It moves them into a snapshot",
 		slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
 	return err

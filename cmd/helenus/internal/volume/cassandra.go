@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
@@ -38,12 +37,8 @@ func AdviseImport(ctx context.Context, err error, cfg *config.Config) error {
 	}
 	command = append(command, "helenus import --data-dir", quote(target), "--cluster-name", quote(cfg.ClusterName), "--dc", quote(cfg.DC),
 		"--rack", quote(cfg.Rack))
-	var roles []string
-	if cfg.Authenticator != "AllowAllAuthenticator" {
-		roles = []string{"--roles"}
-	}
-	command = append(command, roles...)
-	command = append(command, quote(refusal.Data), fmt.Sprintf("&& chown -R %d:%d", os.Getuid(), os.Getgid()), quote(target))
+	// The roles come along even if the node checks no logins now, so that it has them when logins are turned on.
+	command = append(command, "--roles", quote(refusal.Data), fmt.Sprintf("&& chown -R %d:%d", os.Getuid(), os.Getgid()), quote(target))
 
 	variables := []string{"HELENUS_DATA_DIR=" + target}
 	// The other folders of the settings hold Cassandra's files too.
@@ -56,7 +51,7 @@ func AdviseImport(ctx context.Context, err error, cfg *config.Config) error {
 		}
 	}
 	if nodes := foreign.RingSize(ctx, vfs.OS{}, refusal.Data); nodes > 1 {
-		return adviseMigration(refusal, nodes, variables, roles)
+		return adviseMigration(refusal, nodes, variables)
 	}
 	return fmt.Errorf("%s holds the data of an Apache Cassandra and was left alone. To import them, drain and stop Cassandra. Then run this in "+
 		"a shell in a container of this image, with the same volumes, with --user root and without variables:\n  %s\n"+
@@ -65,15 +60,15 @@ func AdviseImport(ctx context.Context, err error, cfg *config.Config) error {
 }
 
 // adviseMigration returns the refusal for a member of a ring. An import would make each member a cluster of its own, with a part of the rows.
-func adviseMigration(refusal node.CassandraFolderError, nodes int, variables, flags []string) error {
+func adviseMigration(refusal node.CassandraFolderError, nodes int, variables []string) error {
 	const token = "/run/secrets/admin-token"
-	command := slices.Concat([]string{"helenus migrate --host NODE --admin-token-file", token}, flags, []string{"/old/*"})
+	command := "helenus migrate --host NODE --admin-token-file " + token + " --roles /old/*"
 	return fmt.Errorf("%s holds the data of one of %d nodes of an Apache Cassandra, and was left alone. Drain and stop all of them, and keep "+
 		"the clients away until the end. Mount one file with a secret of 16 or more characters at %s in each node's container, so that only "+
 		"the user %d can read it. Start the containers as a new ring, with these variables from now on:\n  %s HELENUS_ADMIN_ADDRESS=0.0.0.0 "+
 		"HELENUS_ADMIN_TOKEN_FILE=%[3]s\nThen start one more container of this image, with the same network and secret. Mount the volume of "+
 		"each node there, as /old/1, /old/2 and so on. When all nodes have joined, run this in its shell, with the name of any node:\n  %[6]s",
-		refusal.Dir, nodes, token, os.Getuid(), strings.Join(variables, " "), strings.Join(command, " ")+readMounts().below(refusal.Data))
+		refusal.Dir, nodes, token, os.Getuid(), strings.Join(variables, " "), command+readMounts().below(refusal.Data))
 }
 
 // quote makes a text one word for the shell.
