@@ -26,6 +26,17 @@ const (
 	MaskingOff
 )
 
+// MaskingOf takes the value of the setting, and whether the operator has given it.
+func MaskingOf(enabled, given bool) Masking {
+	switch {
+	case enabled:
+		return MaskingOn
+	case given:
+		return MaskingOff
+	}
+	return MaskingUnset
+}
+
 // Masks says how a SELECT, a conditional write or a transaction treats the masked columns of a table. It is immutable.
 type Masks struct {
 	Table *schema.Table

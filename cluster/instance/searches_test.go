@@ -79,10 +79,11 @@ func TestRankingInARing(t *testing.T) {
 		m.create("2")
 		m.fillTexts(0, 4000)
 		rows, found := m.scan(cql.One), 0
-		for range 50 {
+		for i := range 50 {
 			words := phrase(m.Rand, 3, 300)
 			want := idsOf(statisticsOfRows(rows, words).rank(rows, false), 10)
-			got := m.Run(m.conn, "SELECT k, c FROM ks.t"+orderByWords(strings.Join(words, " "), false)+" LIMIT 10").Rows
+			level := []cql.Consistency{cql.One, cql.Quorum}[i%2]
+			got := m.runAt(m.conn, level, "SELECT k, c FROM ks.t"+orderByWords(strings.Join(words, " "), false)+" LIMIT 10").Rows
 			found += sliceutil.Count(got, func(r [][]byte) bool { return slices.Contains(want, idOf(r)) })
 		}
 		if t.Logf("%d of 500 rows are among the true best ten", found); found < 450 {

@@ -313,7 +313,8 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		Clock: n.Clock().Request, Cold: n.Proxy.DiskWaits().Cold, Timeouts: n.Settings.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
 		Scheduler: n.Scheduler(), RoleDropped: native.insight.RoleDropped, Known: native.insight.Known, Interceptor: f.Interceptor,
-		UserFunctions: function.UserSettings(cfg.Functions), Masking: maskingOf(cfg), Dialect: cfg.Tables.Dialect,
+		UserFunctions: function.UserSettings(cfg.Functions), Dialect: cfg.Tables.Dialect,
+		Masking: cfg.Tables.Masking, MaskingGiven: cfg.Given["dynamic_data_masking_enabled"] != "",
 		BatchLimits: exec.BatchLimits{
 			WarnBytes: int(cfg.BatchWarnBytes), FailBytes: int(cfg.BatchFailBytes), UnloggedPartitions: cfg.UnloggedBatchPartitions,
 		},

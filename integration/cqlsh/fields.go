@@ -75,10 +75,18 @@ func drawFields(count int, seed uint64) (list []field) {
 	r, sets := rand.New(rand.NewPCG(seed, 37)), optionSets()
 	for i := range count {
 		column, options := i%len(fieldTypes), r.IntN(len(sets))
-		list = append(list, field{speller{r, sets[options]}.field(fieldTypes[column]), column, options})
+		f := field{speller{r, sets[options]}.field(fieldTypes[column]), column, options}
+		isText := fieldTypes[column].kind == "text" || fieldTypes[column].kind == "ascii"
+		if f.text == "" && isAlwaysQuoted(i) && isText && sets[options].null == "" {
+			f.meant, f.listed = "''", []string{quotedEmpty}
+		}
+		list = append(list, f)
 	}
 	return list
 }
+
+// isAlwaysQuoted reports whether the field with the given key gets quotes even if it needs none.
+func isAlwaysQuoted(key int) bool { return key%2 == 0 }
 
 // stored is what a table has for a field: the value's bytes in hex, or one of these words.
 type stored = string
@@ -126,7 +134,7 @@ func (ft *fieldTables) load(s shell, table string) ([]stored, error) {
 	for key, f := range ft.fields {
 		o := sets[f.options]
 		row := slices.Repeat([]string{o.null}, 1+len(fieldTypes))
-		row[0], row[1+f.column] = fmt.Sprint(key), o.protect(f.text, key%2 == 0)
+		row[0], row[1+f.column] = fmt.Sprint(key), o.protect(f.text, isAlwaysQuoted(key))
 		files[f.options] = append(files[f.options], strings.Join(row, o.delimiter)+"\n"...)
 	}
 	var script strings.Builder

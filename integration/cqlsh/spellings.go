@@ -36,6 +36,7 @@ const (
 	cqlTimestamp = "A timestamp that is valid in CQL but does not match DATETIMEFORMAT"
 	noTimestamp  = "30 February, or a timestamp with extra text after it"
 	duration     = "A value of the type `duration`"
+	quotedEmpty  = "`\"\"` in a text column, in a file that does not quote all fields"
 	jsonQuotes   = "JSON-style double quotes in a collection"
 	commaNumbers = "`[1,5, 2]`, when the decimal or thousands separator is a comma"
 	apostrophes  = "`[1'000, 2]`, when THOUSANDSSEP is an apostrophe"

@@ -32,7 +32,7 @@ func (k *call) tracedText(text string) string {
 // namesMasked checks whether a statement's text contains the name of a table with masked columns. If so, it sets the flag k.discreet,
 // which keeps values out of the trace. It returns that flag.
 func (k *call) namesMasked(text string) bool {
-	if k.h.o.Masking == planner.MaskingOff || k.discreet {
+	if k.h.env.Masking == planner.MaskingOff || k.discreet {
 		return k.discreet
 	}
 	lower := ""

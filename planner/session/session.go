@@ -66,9 +66,9 @@ type Options struct {
 	Timeouts func() cql.Timeouts
 	// UserFunctions says whether user functions may be created and called, and how long a call may take.
 	UserFunctions function.UserSettings
-	// Masking is dynamic_data_masking_enabled.
-	Masking planner.Masking
-	Dialect cql.Dialect
+	// Masking is dynamic_data_masking_enabled. MaskingGiven tells an operator's "false" from the default.
+	Masking, MaskingGiven bool
+	Dialect               cql.Dialect
 	// NoUse disables USE (use_statements_enabled: false).
 	NoUse bool
 	// PreparedBytes limits the cache of prepared statements. PlanBytes limits the cache of plans for unprepared statements, in which texts
@@ -149,7 +149,7 @@ func New(o Options) *Handler {
 	}
 	h := &Handler{
 		o: o, modifier: exec.NewModifier(o.Backend, o.BatchLimits, o.Overflow),
-		env:      planner.PrepareEnv{Partitioner: o.Partitioner, UserFunctions: o.UserFunctions.Enabled, Masking: o.Masking, Dialect: o.Dialect},
+		env:      planner.PrepareEnv{Partitioner: o.Partitioner, UserFunctions: o.UserFunctions.Enabled, Masking: planner.MaskingOf(o.Masking, o.MaskingGiven), Dialect: o.Dialect},
 		prepared: newCache[[16]byte](o.PreparedBytes), plans: newCache[string](o.PlanBytes), manyCores: runtime.GOMAXPROCS(0) > 1,
 		overflow: rate.Sometimes{Interval: time.Minute},
 		node:     planner.Env{Partitioner: o.Partitioner, Functions: exec.FunctionEnv(o.Backend)},

@@ -112,11 +112,11 @@ COPY a_table_with_a_long_name_that_fills_a_line FROM STDIN;
 .
 COPY a_table_with_a_long_name_that_fills_a_line TO STDOUT;
 SELECT * FROM sheet;
-COPY sheet TO STDOUT;
+COPY sheet TO STDOUT WITH FLOATPRECISION = 5 AND DOUBLEPRECISION = 12;
 COPY sheet (c, b, d, t, ts) TO STDOUT WITH HEADER = TRUE AND DELIMITER = '|' AND ESCAPE = '"' AND NULL = '-' AND BOOLSTYLE = '1,0'
   AND DOUBLEPRECISION = 2 AND DATETIMEFORMAT = '%d/%m/%Y %H:%M' AND DECIMALSEP = ',';
 COPY sheet (t) TO STDOUT;
-COPY every (c, bi, bl, bo, da, de, do, f, i, ip, si, ti, ts, tu, ty, u, vi, ld, s, sip, mu, ml, v) TO 'out.csv';
+COPY every (c, bi, bl, bo, da, de, do, f, i, ip, si, ti, ts, tu, ty, u, vi, ld, s, sip, mu, ml, v) TO 'out.csv' WITH FLOATPRECISION = 5 AND DOUBLEPRECISION = 12;
 COPY sheet (k, missing) TO STDOUT;
 COPY sheet (k) FROM 'out.csv';
 COPY sheet TO STDOUT WITH COLOUR = 'red';

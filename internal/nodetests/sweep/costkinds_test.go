@@ -161,10 +161,12 @@ var works = []work{
 	{statement: "ALTER MATERIALIZED VIEW k.v WITH comment = 'run #'", rule: listing},
 	{statement: "DROP MATERIALIZED VIEW k.v", rule: linear, once: true},
 
-	{statement: "CREATE CHANGEFEED f FOR k.t", then: pullFeed, once: true, covers: "feeds.go"},
+	{statement: "CREATE CHANGEFEED f FOR k.t WITH expiry = false", then: pullFeed, once: true, covers: "feeds.go"},
 	{statement: "UPDATE k.t SET b = -2 WHERE k = 7 AND c = 0", then: pullFeed, once: true},
 	{statement: "DELETE FROM k.t WHERE k = 98", then: pullFeed, once: true},
 	{statement: "ALTER CHANGEFEED f RESCAN", then: pullFeed, rule: linear, once: true},
+	{statement: "DROP CHANGEFEED f", once: true},
+	{statement: "CREATE CHANGEFEED f FOR k.t", then: pullFeed, rule: linear, once: true}, // it looks for the rows that will expire
 	{statement: "DROP CHANGEFEED f", once: true},
 
 	{command: "verify -f k t", rule: linear, once: true, covers: "Verify"},

@@ -145,7 +145,9 @@ func (o *oddLoad) loadFiles() Counts {
 
 // check compares an unload with the files. Each row must have its values, or be an odd one that is rejected with its column's name.
 func (o *oddLoad) check(counts Counts) {
-	_, err := o.unload("t", "out.csv").Run(harness.Context(o.T))
+	u := o.unload("t", "out.csv")
+	u.KeepFormulas = true
+	_, err := u.Run(harness.Context(o.T))
 	o.must(err)
 	records, err := csv.NewReader(strings.NewReader(o.read("out.csv"))).ReadAll()
 	o.must(err)
