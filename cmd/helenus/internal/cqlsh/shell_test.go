@@ -116,7 +116,7 @@ func TestLogin(t *testing.T) {
 	u.run("SHOW HOST", exitNoStart, "Connection error: ('Unable to connect to any servers'", "Remote end requires authentication")
 	u.expect(nil, []string{"-u", "cassandra", "-p", "wrong"}, exitNoStart, "AuthenticationFailed('Failed to authenticate to", "code=0100 [Bad credentials]")
 	u.expect(nil, []string{"-ucassandra", "-pcassandra", "-e", "CREATE ROLE r WITH LOGIN = true AND PASSWORD = '%a#b;'; " + keyspace +
-		"USE k; LOGIN r 'wrong'; LOGIN r '%a#b;'; CREATE TABLE t (k int PRIMARY KEY); DROP ROLE r"}, exitFailed, "can be insecure", "Bad credentials", "role for current login")
+		"USE k; LOGIN r 'wrong'; LOGIN r '%a#b;'; CREATE TABLE t (k int PRIMARY KEY); DROP ROLE r"}, exitFailed, "can be insecure", "Bad credentials", "Only superusers")
 	u.write("credentials", "[PlainTextAuthProvider]\nusername = r\npassword = %a#b;\n")
 	u.expect(nil, []string{"--credentials", "credentials", "-e", "DESC k.t"}, 0, "CREATE TABLE k.t")
 }
