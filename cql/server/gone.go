@@ -39,6 +39,14 @@ func (c *Conn) closeIfStale() bool {
 	return true
 }
 
+// checkAfterStall finds out whether the client has left during a long stall of the connection. The next read would make its old writes look
+// new. The answers that were just sent show the departure, but only after a round trip.
+func (c *Conn) checkAfterStall() {
+	if !c.arrived.IsZero() && time.Since(c.arrived) >= staleInput && backoff.Sleep(c.awaited, goneCheck) == nil && c.isGone() {
+		c.abandon()
+	}
+}
+
 // watchHangUp makes sure that a client's departure is noticed while the connection waits, and so does not read up to the end of its input.
 // The connection's goroutine calls it before such a wait.
 func (c *Conn) watchHangUp() {

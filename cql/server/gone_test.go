@@ -71,6 +71,28 @@ func TestInputOfClientThatLeft(t *testing.T) {
 	}
 }
 
+// TestDepartureDuringStall lets the server learn only after a long stall that the client has left. It must read none of the old writes.
+func TestDepartureDuringStall(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		h := &writer{release: make(chan struct{})}
+		s, addr := start(t, Options{Handler: h, Limits: Limits{MaxConnRequests: 1}})
+		c := connect(t, addr, cql.V4, wire.NoCompression)
+		for stream := range int16(50) {
+			c.query(stream, "write")
+			time.Sleep(time.Second / 10) // the first write runs, the second waits for it, and the others stay unread
+		}
+		if err := c.net.Close(); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(staleInput)
+		close(h.release)
+		harness.Await(t, "the connection ends", func() bool { return s.Stats().Connections == 0 })
+		if got := h.applied.Load(); got > 2 {
+			t.Errorf("%d writes were applied", got)
+		}
+	})
+}
+
 // TestInputAfterReset needs a real socket, which answers the first bytes after its close with a reset.
 func TestInputAfterReset(t *testing.T) {
 	harness.Need(t, harness.Linux, runtime.GOOS == "linux") // other systems may drop unread bytes at a reset

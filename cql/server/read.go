@@ -20,7 +20,10 @@ const mostRead = 256 << 10
 // keeps the rest.
 func (c *Conn) fill() error {
 	c.backlog = backlog{}
-	if !c.flush() || c.dropStale() {
+	if !c.flush() {
+		return errOver
+	}
+	if c.checkAfterStall(); c.dropStale() {
 		return errOver
 	}
 	if err := c.makeRoom(); err != nil {
