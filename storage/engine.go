@@ -282,6 +282,18 @@ func (e *Engine) FlushLog() error {
 	return e.log.Flush()
 }
 
+// Tail returns a Commit for all writes applied so far. A caller that waits for it knows that the rows which it has read are as durable as an
+// acknowledged write.
+func (e *Engine) Tail() Commit {
+	if e.log == nil {
+		return Commit{}
+	}
+	return e.log.Tail()
+}
+
+// SyncsWrites reports whether a write is acknowledged only after a sync.
+func (e *Engine) SyncsWrites() bool { return e.dir != "" && e.opts.Sync != SyncPeriodic }
+
 // Sync makes everything applied so far durable.
 func (e *Engine) Sync() error {
 	if e.log == nil {

@@ -96,6 +96,10 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 		Partitioner: partitioner, Internode: known, Native: advertised, Listen: at, Snitch: cfg.Snitch,
 		Log: log, Tuning: maps.Clone(cfg.Tuning),
 	}
+	if o.Storage.Sync = syncMode(cfg, f); o.Storage.Sync == storage.SyncPeriodic && !f.Memory {
+		log.Warn("With commitlog_sync: periodic, a power cut can lose the acknowledged writes of the last " + cfg.CommitlogSyncPeriod.String() +
+			". Set commitlog_sync: batch to keep them")
+	}
 	o.ScanCores = int(max(b.work/longReadCost, 1)) + 1
 	o.KeepTokens, o.FailWrites, o.HasInitFiles = f.KeepTokens, f.FailWrites, f.HasInitFiles
 	o.Storage.Compaction.AllowAggressive = f.AggressiveExpiration
@@ -241,10 +245,17 @@ func hintOptions(h *config.Hints, v tuning.Values) hint.Options {
 	return o
 }
 
+// syncMode returns the mode of the commit log. A node in memory has nothing to gain from waiting for a sync.
+func syncMode(cfg *config.Config, f *Options) storage.SyncMode {
+	if f.Memory {
+		return storage.SyncPeriodic
+	}
+	return map[string]storage.SyncMode{"periodic": storage.SyncPeriodic, "batch": storage.SyncBatch, "group": storage.SyncGroup}[cfg.CommitlogSync]
+}
+
 func storageOptions(cfg *config.Config, b *Budget) storage.Options {
-	mode := map[string]storage.SyncMode{"periodic": storage.SyncPeriodic, "batch": storage.SyncBatch, "group": storage.SyncGroup}[cfg.CommitlogSync]
 	return storage.Options{
-		CommitLogDir: cfg.CommitlogDir, Sync: mode, SyncPeriod: cfg.CommitlogSyncPeriod, GroupWindow: cfg.CommitlogGroupWindow,
+		CommitLogDir: cfg.CommitlogDir, SyncPeriod: cfg.CommitlogSyncPeriod, GroupWindow: cfg.CommitlogGroupWindow,
 		SegmentSize: int(cfg.CommitlogSegmentBytes), MaxMutation: int(cfg.MaxMutationBytes), LogSpace: b.logSpace, ShortSegment: int(b.logSegment),
 		MemtableSpace: b.memtables, CleanupThreshold: cfg.MemtableCleanupThreshold, FlushWriters: b.flushWriters,
 		ColumnIndexSize: int(max(cfg.Tuning.Of(tuning.ColumnIndexSize), 0)), CacheSize: b.cache, RowCacheSize: cfg.RowCacheBytes, Compaction: compactionOptions(cfg, b),
@@ -289,7 +300,6 @@ func ensureLater(ctx context.Context, roles *access.Manager, log *slog.Logger) {
 
 // serveCQL creates the session handler that the transport serves. Its background tasks end with ctx.
 func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f *Options, b *Budget, n *node.Node, native *nativeTransport) error {
-	synced := cfg.CommitlogSync != "periodic" && !f.Memory
 	passwords, _ := cfg.Logins()
 	roles := access.New(access.Options{
 		Backend: n.Backend(), Partitioner: n.Partitioner(), Passwords: passwords, Datacenter: cfg.DC, Log: native.log,
@@ -308,9 +318,10 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	sessions := session.New(session.Options{
 		Access: roles, Backend: n.Backend(), Partitioner: n.Partitioner(), Migration: native.migration, Feeds: n.Feeds,
 		Waits: func(write bool) bool {
-			return write && (synced || n.Proxy.WritesSlowed()) || n.HasPeers() || native.migration.Active()
+			return write && n.Proxy.WritesSlowed() || n.HasPeers() || native.migration.Active()
 		},
-		Clock: n.Clock().Request, Cold: n.Proxy.DiskWaits().Cold, Timeouts: n.Settings.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
+		SyncsWrites: syncMode(cfg, f) != storage.SyncPeriodic,
+		Clock:       n.Clock().Request, Cold: n.Proxy.DiskWaits().Cold, Timeouts: n.Settings.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
 		Scheduler: n.Scheduler(), RoleDropped: native.insight.RoleDropped, Known: native.insight.Known, Interceptor: f.Interceptor,
 		UserFunctions: function.UserSettings(cfg.Functions), Dialect: cfg.Tables.Dialect,

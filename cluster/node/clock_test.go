@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/testutil/linearizable"
@@ -467,7 +468,7 @@ func TestRepairUnderFastClock(t *testing.T) {
 		var b request.Builder
 		b.Reset(s.table, keyOf(0), token.Murmur3{}.Token(keyOf(0)))
 		b.DeletePartition(row.Deletion{Timestamp: 2, Local: time.Now().Unix() + 1})
-		s.must(n.replica.Apply([]request.Mutation{b.Mutation()}))
+		s.must(unsynced.Wait(n.replica.Apply([]request.Mutation{b.Mutation()})))
 		time.Sleep(3100 * time.Millisecond) // the tombstone's second, and gc_grace_seconds
 		s.compact(n)
 		n = s.resume(n, s.stop(n))
@@ -502,7 +503,7 @@ func TestFastClockDropsNothing(t *testing.T) {
 					b.Reset(s.table, keyOf(k), token.Murmur3{}.Token(keyOf(k)))
 					b.Row(nil)
 					b.Cell(row.Cell{Column: 2, Value: []byte{7: 1}, Timestamp: 1, TTL: 3600, Local: time.Now().Unix() + 3600})
-					s.must(s.nodes[0].replica.Apply([]request.Mutation{b.Mutation()}))
+					s.must(unsynced.Wait(s.nodes[0].replica.Apply([]request.Mutation{b.Mutation()})))
 				}
 				jump(s)
 				fast := s.nodes[0]

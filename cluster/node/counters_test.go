@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -49,7 +50,7 @@ func (c *counting) count(nodes ...*Node) {
 			b.Reset(c.counters, keyOf(k), token.Murmur3{}.Token(keyOf(k)))
 			b.Row(nil)
 			b.CounterDelta(2, 1, n.clock.Timestamp())
-			c.must(n.coord.WriteCounter(n.view.PlacementOf(c.counters), []request.Mutation{b.Mutation()}, cql.Quorum))
+			c.must(unsynced.Wait(n.coord.WriteCounter(n.view.PlacementOf(c.counters), []request.Mutation{b.Mutation()}, cql.Quorum)))
 		}
 		c.total++
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -39,7 +40,7 @@ func (d *diverging) fill(n *Node) {
 	harness.Await(d.t, "the node refuses writes", func() bool {
 		fillUp(d.machines[n.self.Internode].fs)
 		_ = n.engine.Flush(d.t.Context(), d.table.ID) // its failure makes the engine look at the disk
-		return n.replica.Apply(d.mutation(1000, 1)) != nil
+		return unsynced.Wait(n.replica.Apply(d.mutation(1000, 1))) != nil
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -107,7 +108,7 @@ func TestUnrecordedHandOver(t *testing.T) {
 					b.Cell(row.Cell{Column: 2, Value: []byte{7: 1}, Timestamp: time.Now().Add(-c.age).UnixMicro(), Local: row.NoLocal})
 					ms := []request.Mutation{b.Mutation()}
 					for _, x := range d.nodes[:c.holders] {
-						d.must(x.replica.Apply(ms))
+						d.must(unsynced.Wait(x.replica.Apply(ms)))
 					}
 				}
 				d.must(auditAsUpgraded(t.Context(), n))

@@ -39,6 +39,7 @@ type Backend struct {
 var _ interface {
 	exec.Router
 	exec.Splitter
+	exec.UnsyncedWriter
 	exec.Peers
 } = (*Backend)(nil)
 

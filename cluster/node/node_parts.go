@@ -111,7 +111,7 @@ func (n *Node) assembleStatements() {
 		Life: n.life, Self: n.self, Cluster: n.view, Meta: n.meta, Peers: n.peers,
 		Coordinator: n.coord, Monitor: n.monitor, Stalls: n.disks.stalls, Suspects: n.suspects,
 		FollowRefusal: func(refusing bool) { n.Clients.FollowRefusal(refusing) },
-		Log:           n.opts.Log, LogSync: n.opts.Storage.Sync, Settings: n.settings,
+		Log:           n.opts.Log, Settings: n.settings,
 	})
 	readGenerated := func(ctx context.Context, rd *request.Read) (row.Iterator, error) { return n.generated.Read(ctx, rd) }
 	n.Proxy = proxy.New(proxy.Options{

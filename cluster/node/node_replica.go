@@ -71,6 +71,11 @@ func (c *replicaCluster) Owes(keyspace string) bool { return c.view.Owes(keyspac
 func (c *replicaCluster) HasPeers() bool            { return c.view.HasPeers() }
 func (c *replicaCluster) HasTransactions() bool     { return c.view.HasTransactions() }
 
+func (c *replicaCluster) DurableWrites(keyspace string) bool {
+	k := c.view.Schema().Keyspaces.At(keyspace)
+	return k == nil || k.DurableWrites
+}
+
 func (c *replicaCluster) PeersSupport(f *feature.Feature) bool {
 	if f == feature.CarriedCommits {
 		return c.node.Gossiper.TakeCarriedCommits()

@@ -27,6 +27,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/folder"
@@ -166,7 +167,7 @@ func (s *lossStory) nextStamp() int64 {
 
 func (s *lossStory) apply(ms []request.Mutation, nodes ...*Node) {
 	for _, n := range nodes {
-		s.must(n.replica.Apply(ms))
+		s.must(unsynced.Wait(n.replica.Apply(ms)))
 	}
 }
 

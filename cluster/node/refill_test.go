@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -203,7 +204,7 @@ func TestLostTombstones(t *testing.T) {
 		d.compacted(a, 0, 0)
 		d.compacted(c, 0, 0)
 		for k := manyKeys; k < 2*manyKeys; k++ { // written at ONE just now
-			d.must(b.replica.Apply(d.cell(k, 2, time.Now().UnixMicro())))
+			d.must(unsynced.Wait(b.replica.Apply(d.cell(k, 2, time.Now().UnixMicro()))))
 		}
 		d.spoil(b.opts.FS, file)
 		d.verify(b)

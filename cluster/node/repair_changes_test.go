@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -213,7 +214,7 @@ func TestRoundsMissNothing(t *testing.T) {
 			for i := range 1500 { // the partition 0 takes a repair several steps
 				ms := change(max(i-700, 0), i%700, clock, 8)
 				for _, n := range r.nodes {
-					r.must(n.replica.Apply(ms))
+					r.must(unsynced.Wait(n.replica.Apply(ms)))
 				}
 			}
 			held := func(n *Node) []answer.Element {
@@ -239,7 +240,7 @@ func TestRoundsMissNothing(t *testing.T) {
 					ms := change(k, random.IntN(2)*random.IntN(700)+random.IntN(5), ts, kind)
 					for _, n := range r.nodes {
 						if random.IntN(2) == 0 {
-							r.must(n.replica.Apply(ms))
+							r.must(unsynced.Wait(n.replica.Apply(ms)))
 						}
 					}
 				}

@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
@@ -138,7 +139,7 @@ func (m *months) insertAt(k int, at int64) { m.insertOn(k, at, m.some(2+m.random
 func (m *months) insertOn(k int, at int64, nodes ...*Node) {
 	ms := m.value(k, at)
 	for _, n := range nodes {
-		m.must(n.replica.Apply(ms))
+		m.must(unsynced.Wait(n.replica.Apply(ms)))
 	}
 }
 

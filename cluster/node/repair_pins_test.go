@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -68,7 +69,7 @@ func (m *months) deleteOn(k int, nodes ...*Node) {
 	b.DeletePartition(row.Deletion{Timestamp: m.timestamp(), Local: m.now().Unix()})
 	ms := []request.Mutation{b.Mutation()}
 	for _, n := range nodes {
-		m.must(n.replica.Apply(ms))
+		m.must(unsynced.Wait(n.replica.Apply(ms)))
 	}
 }
 
@@ -124,7 +125,7 @@ func TestLossBesideOlderValue(t *testing.T) {
 		m := newMonths(t, 1)
 		n, tombstone := m.nodes[2], m.lastTombstone(0)
 		for _, other := range m.nodes[:2] {
-			m.must(other.replica.Apply(m.cell(0, 7, -5)))
+			m.must(unsynced.Wait(other.replica.Apply(m.cell(0, 7, -5))))
 		}
 		disk := m.stop(n)
 		m.must(disk.Remove(tombstone + sstable.CompData))
@@ -141,7 +142,7 @@ func TestLossKeepsMissedUpdate(t *testing.T) {
 		n, tombstone := m.nodes[2], m.lastTombstone(0)
 		m.setGrace(0)
 		for i, x := range m.nodes {
-			m.must(x.replica.Apply(m.cell(0, byte(7+i), m.timestamp())))
+			m.must(unsynced.Wait(x.replica.Apply(m.cell(0, byte(7+i), m.timestamp()))))
 		}
 		m.files(n)
 		m.jump(time.Hour)

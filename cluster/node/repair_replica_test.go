@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -53,7 +54,7 @@ func (d *diverging) mutation(k int, v byte) []request.Mutation {
 func (d *diverging) put(from, to int, v byte, nodes ...*Node) {
 	for _, n := range nodes {
 		for k := from; k < to; k++ {
-			d.must(n.replica.Apply(d.mutation(k, v)))
+			d.must(unsynced.Wait(n.replica.Apply(d.mutation(k, v))))
 		}
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/storage/request"
@@ -222,7 +223,7 @@ func TestExpiryHidesOlderValue(t *testing.T) {
 		d.change(&schema.PutTable{Table: &expiring})
 		long := time.Now().Add(-time.Hour)
 		for i, n := range slices.Clone(d.nodes) {
-			d.must(n.replica.Apply(d.cell(1, 7, long.UnixMicro())))
+			d.must(unsynced.Wait(n.replica.Apply(d.cell(1, 7, long.UnixMicro()))))
 			if i == 2 {
 				break
 			}
@@ -231,7 +232,7 @@ func TestExpiryHidesOlderValue(t *testing.T) {
 			b.Row(nil)
 			b.Liveness(row.Liveness{Timestamp: long.UnixMicro() + 1, TTL: ttl, Expiry: long.Unix() + ttl})
 			b.Cell(row.Cell{Column: 2, Value: []byte{7: 8}, Timestamp: long.UnixMicro() + 1, TTL: ttl, Local: long.Unix() + ttl})
-			d.must(n.replica.Apply([]request.Mutation{b.Mutation()}), n.engine.Flush(t.Context(), d.table.ID))
+			d.must(unsynced.Wait(n.replica.Apply([]request.Mutation{b.Mutation()})), n.engine.Flush(t.Context(), d.table.ID))
 			n = d.resume(n, d.stop(n))
 			d.must(n.engine.Compactions().Major(t.Context(), d.table.ID, false))
 		}
@@ -516,7 +517,7 @@ func TestUnrecordedDrop(t *testing.T) {
 				n := d.nodes[1]
 				d.must(n.engine.Flush(t.Context()))
 				fault.node.Store(&n.self.Internode)
-				d.must(n.replica.Apply(d.mutation(1000, 1)))
+				d.must(unsynced.Wait(n.replica.Apply(d.mutation(1000, 1))))
 				if n.engine.Sync() == nil {
 					t.Fatal("the commit log has not failed")
 				}

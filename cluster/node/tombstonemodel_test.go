@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
@@ -66,7 +67,7 @@ func (g *graveyard) Write(_ context.Context, ms []request.Mutation, _ cql.WriteT
 	}
 	for _, to := range p.Replicas(ms[0].Token) {
 		if i := slices.IndexFunc(g.nodes, func(n *Node) bool { return n.self.ID == to.ID }); i != g.missed {
-			if err := g.nodes[i].replica.Apply(ms); err != nil {
+			if err := unsynced.Wait(g.nodes[i].replica.Apply(ms)); err != nil {
 				return err
 			}
 		}

@@ -19,7 +19,7 @@ import (
 const module = "github.com/helenusdb/helenus"
 
 // importedAnywhere lists the helpers that every package may import.
-const importedAnywhere = "cql/errorcount cql/tuning internal/backoff internal/cgroup internal/dialer internal/immutable internal/invariant internal/longlock " +
+const importedAnywhere = "cql/errorcount cql/tuning cql/unsynced internal/backoff internal/cgroup internal/dialer internal/immutable internal/invariant internal/longlock " +
 	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/redact internal/sliceutil internal/wake internal/keylock internal/throttle " +
 	"internal/noeffect"
 
@@ -280,6 +280,7 @@ var allowedImports = map[string]string{
 	"cql/internal/lexicon": "",
 	"cql/portable":         "cql/client/script cql/schema cql/types",
 	"cql/schema":           "cql cql/internal/lexicon cql/types",
+	"cql/unsynced":         "cql",
 	"cql/server":           "cql cql/wire internal/socket internal/workers",
 	"cql/statements":       "cql/schema cql/types",
 	"cql/token":            "",

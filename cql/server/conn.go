@@ -89,6 +89,7 @@ type Conn struct {
 	room    chan struct{}
 	async   sync.WaitGroup
 	watches watches
+	acks    acks
 	// moves numbers the requests that Request.Go has moved.
 	moves atomic.Uint32
 	// cutRead is true if a read has ended because the client has left. Replicas may still be working for it.
@@ -103,6 +104,8 @@ type Conn struct {
 	dec     wire.Decoder
 	in      *chunk
 	r, w    int // in.b[r:w] was read but not processed yet
+	// unasked is nil unless this goroutine has added answers to a group whose sync it has not asked for yet.
+	unasked *ackGroup
 	// The field "arrived" is the time of the latest read from the socket.
 	arrived time.Time
 	// waitingSince is zero until the client has left. It is then the time from which the remaining input may date.
@@ -271,6 +274,7 @@ func (c *Conn) end(linger bool) {
 	if !linger {
 		c.abandon()
 	}
+	c.askForSync()
 	var watching sync.WaitGroup
 	if c.atEOF && c.flying.Load() > 0 {
 		watching.Go(c.abandonIfGone)

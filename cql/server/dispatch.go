@@ -87,7 +87,7 @@ func (c *Conn) full() bool { return c.overloaded() || c.Clogged() }
 
 func (c *Conn) overloaded() bool {
 	l, flying := &c.srv.limits, c.flying.Load()
-	return flying >= int64(l.MaxConnRequests) || c.flyingBytes.Load() >= int64(l.MaxConnBytes) ||
+	return flying+c.acks.count.Load() >= int64(l.MaxConnRequests) || c.flyingBytes.Load() >= int64(l.MaxConnBytes) ||
 		flying >= freeRequests && c.overShare()
 }
 

@@ -85,6 +85,7 @@ func (c *Conn) check(now int64) {
 		_ = c.net.SetReadDeadline(past)
 	}
 	c.watches.check(now)
+	c.expireAcks(now)
 }
 
 // logFault logs a protocol error that closes a connection. It logs at most one such error a minute, because anybody can cause them. Some

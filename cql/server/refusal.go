@@ -33,9 +33,7 @@ func (c *Conn) turnAway(e *wire.Envelope, reason error) (answered bool) {
 		h.Opcode = wire.OpError
 		out.End(c.appendError(out.Begin(), failureOf(e, answer)), h, nil)
 	}
-	c.socket.Lock()
-	defer c.socket.Unlock()
-	if !c.writeBytes(c.unsent(out.Bytes())) {
+	if !c.overtake(out) {
 		c.Close()
 	}
 	return true

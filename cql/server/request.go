@@ -143,12 +143,7 @@ func (r *Request) Reply(op wire.Opcode, buf []byte) {
 		r.dropOutput()
 		r.out = own
 	}
-	h := wire.Header{Version: r.Version, Response: true, Stream: r.Stream, Opcode: op}
-	var p *wire.Prefix
-	if r.prefix.Tracing || len(r.prefix.Warnings) > 0 || r.prefix.Payload != "" {
-		p = &r.prefix
-	}
-	r.out.End(buf, h, p)
+	r.endAnswer(r.out, op, buf)
 	r.done = true
 	if !r.detached {
 		return
@@ -172,6 +167,15 @@ func (r *Request) Reply(op wire.Opcode, buf []byte) {
 	r.leave()
 	c.enqueue(out)
 	c.left()
+}
+
+// endAnswer completes the request's answer in an output. The buffer is the result of Output.Begin, with the message's body appended.
+func (r *Request) endAnswer(out *wire.Output, op wire.Opcode, buf []byte) {
+	var p *wire.Prefix
+	if r.prefix.Tracing || len(r.prefix.Warnings) > 0 || r.prefix.Payload != "" {
+		p = &r.prefix
+	}
+	out.End(buf, wire.Header{Version: r.Version, Response: true, Stream: r.Stream, Opcode: op}, p)
 }
 
 // Account returns the account that is charged for the request's memory. The memory is released when the request ends. From then on, the

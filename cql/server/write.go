@@ -206,6 +206,7 @@ func (c *Conn) takeQueue(last bool) (queue []*wire.Output, n int) {
 // flush writes the queue and then the answers of the connection's goroutine. It reports whether the connection still
 // works.
 func (c *Conn) flush() bool {
+	c.askForSync()
 	if c.out == nil {
 		return c.ctx.Err() == nil
 	}
@@ -260,6 +261,13 @@ func (c *Conn) write(queue []*wire.Output, last *wire.Output) bool {
 	}
 	c.writing, c.writingBudget = 0, 0
 	return c.ctx.Err() == nil
+}
+
+// overtake writes answers past those that wait for Options.FlushLog, and reports whether the socket has taken them.
+func (c *Conn) overtake(out *wire.Output) bool {
+	c.socket.Lock()
+	defer c.socket.Unlock()
+	return c.writeBytes(c.unsent(out.Bytes()))
 }
 
 // writeQueue writes the buffers, and reports whether the socket has taken them.

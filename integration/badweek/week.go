@@ -160,13 +160,14 @@ func caught(f func()) (found *fault) {
 // shortGrace is gc_grace_seconds in the weeks in which tombstones are purged, and longGrace in the others.
 const shortGrace, longGrace = 2, 864000
 
-const periodic = "periodic"
+// These are values of commitlog_sync.
+const periodic, byDefault = "periodic", "batch"
 
 // newWeek draws the settings of a week.
 func newWeek(f *fleet, seed uint64) *week {
 	r := rand.New(rand.NewPCG(seed, 1))
 	t := newTables(pick(r, []int{shortGrace, longGrace}), pick(r, []string{"BLOCKING", "NONE"}))
-	commitSync, autoSnapshot := pick(r, []string{periodic, periodic, "batch", "group"}), r.IntN(3) == 0
+	commitSync, autoSnapshot := pick(r, []string{periodic, byDefault, byDefault, "group"}), r.IntN(3) == 0
 	f.env = []string{
 		"GOMAXPROCS=" + cmp.Or(os.Getenv("HELENUS_WEEK_CORES"), "1"), "GORACE=halt_on_error=1", "GOGC=300",
 		"TZ=UTC", "HELENUS_MEMORY_LIMIT=256MiB", "HELENUS_COMMITLOG_SEGMENT_SIZE=1MiB", "HELENUS_NUM_TOKENS=2",

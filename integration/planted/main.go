@@ -39,7 +39,7 @@ const (
 var bugs = []bug{
 	{"a write is acknowledged before a quorum has it", coordinator + "acks.go", "if left == 0 {", "if left <= 1 {", replica, "TestRegisters"},
 	{"a write is acknowledged before it is on disk", "cluster/requests/replica/apply.go",
-		"return durable(r.apply(ms))", "_, err := r.apply(ms); return err", replica, "TestRegisters"},
+		"if commit == (storage.Commit{}) {", "if r != nil {", replica, "TestRegisters"},
 	{"a write is acknowledged before a killed process would keep it", "cluster/messaging/outbox.go", "m.opts.FlushLog()", "error(nil)", "./cluster/node", "TestFlushLog"},
 	{"no hint is kept for a replica that did not answer", coordinator + "write.go",
 		"&& w.c.hints.Keep(n, w.body, w.made)", "&& w == nil", replica, "TestHints"},
@@ -48,7 +48,7 @@ var bugs = []bug{
 	{"an acceptor breaks its promise", "cluster/requests/paxos/paxos.go",
 		"return b == promised || b.Time > promised.Time", "return true || b == promised", replica, "TestConditionalWrites"},
 	{"a ballot is used again", coordinator + "round.go", "Time: max(r.c.ballotTime(r.rd.Keys[0], r.wanted), r.seen.Load()+1), Node: r.c.author()", "Time: now.UnixMicro() / 50000 * 50000", replica, "TestConditionalWrites"},
-	{"a vote is answered before it is synced", "cluster/requests/replica/paxos.go", "!a.r.opts.SyncConditionalWrites ||", "a != nil ||", replica, "TestSyncedVotes"},
+	{"a vote is answered before it is synced", "cluster/requests/replica/paxos.go", "if a.mustSync(v, q) {", "if a == nil {", replica, "TestSyncedVotes"},
 	{"bound: a restart forgets it", replicaFolder + "bound.go", "b.events.ForgottenBallots()", "int64(0)", replica, "TestTickets"},
 	{"bound: a proposal carries no commit", coordinator + "votes.go", "|| !q.Carries ||", "|| q != nil ||", replica, "TestTickets"},
 	{"bound: a round reads before the last commit is synced", coordinator + "round.go", "r.carries && r.short &&", "r == nil &&", replica, "TestReadBetweenSteps"},
@@ -225,7 +225,7 @@ type trial struct {
 }
 
 func trials(seeds int) (all []trial) {
-	for _, x := range slices.Concat(bugs, migrationBugs, transactionBugs, feedBugs, repairBugs, refillBugs, debtBugs, replicaBugs, firstStartBugs, leftoverBugs, growthBugs, crowdedBugs, writeBugs) {
+	for _, x := range slices.Concat(bugs, migrationBugs, transactionBugs, feedBugs, repairBugs, refillBugs, debtBugs, replicaBugs, firstStartBugs, leftoverBugs, growthBugs, crowdedBugs, writeBugs, syncBugs) {
 		all = append(all, trial{x.name, x.edits(), func(b *builder) (string, string, error) { return x.plant(b, seeds) }})
 	}
 	for _, m := range safeguards {

@@ -27,7 +27,6 @@ var All = []Item{
 	{"base_shard_count", "above 65536", "compactions use 65536"},
 	{"chunk_length_in_kb", "above 65536", "SSTables get chunks of 16 KiB. The unit of the option is KiB"},
 	{"lz4_high_compressor_level", "above 9", "level 9 already tries every match"},
-	{"durable_writes", "", "all writes go to the commit log"},
 	{"memtable", "", "there is only one kind of memtable"},
 
 	{"nodetool bootstrap -f", "", "resuming is always safe"},

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
@@ -33,6 +34,8 @@ type Options struct {
 	NodeTimestamp int64
 	// Effect, unless nil, learns when a write may have changed something.
 	Effect *cql.Effect
+	// Unsynced, unless nil, lets a plain write return before its sync. It then says what the caller must wait for.
+	Unsynced *unsynced.Write
 	// Now is the time when the request arrived, in Unix microseconds.
 	Now int64
 	// FixedNow is true if the client has supplied the current time for this request. That time is in Env.Now, and determines which cells

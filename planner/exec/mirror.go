@@ -238,11 +238,14 @@ func (m *Modifier) write(ctx context.Context, st *writeState, ms []request.Mutat
 	}
 	level := o.Consistency
 	o.Effect.Begin(kind, level)
-	if o.Mirror == nil {
-		err = m.w.Write(ctx, ms, kind, level)
-	} else {
+	switch {
+	case o.Mirror != nil:
 		w := &Mirrored{Statements: st.statements, Kind: kind, Level: level, Now: st.env.Now}
 		err = o.Mirror.Write(ctx, w, func() error { return m.w.Write(ctx, ms, kind, w.Level) })
+	case o.Unsynced != nil && m.unsynced != nil:
+		err = m.unsynced.WriteUnsynced(ctx, ms, kind, level, o.Unsynced)
+	default:
+		err = m.w.Write(ctx, ms, kind, level)
 	}
 	o.Effect.End(err)
 	return err

@@ -16,15 +16,17 @@ import (
 
 // Modifier executes the plans that modify data. Each node has one. It is safe for concurrent use.
 type Modifier struct {
-	w      Writer
-	limits BatchLimits
-	states sync.Pool // pools *writeState
-	sizes  [cql.CounterBatch + 1]latency.Histogram
+	w        Writer
+	unsynced UnsyncedWriter // nil unless w is one
+	limits   BatchLimits
+	states   sync.Pool // pools *writeState
+	sizes    [cql.CounterBatch + 1]latency.Histogram
 }
 
 // NewModifier returns a Modifier that writes to w.
 func NewModifier(w Writer, limits BatchLimits, overflow OverflowPolicy) *Modifier {
 	m := &Modifier{w: w, limits: limits}
+	m.unsynced, _ = w.(UnsyncedWriter)
 	author := sync.OnceValue(func() uint32 { return authorOf(w) })
 	m.states.New = func() any { return &writeState{w: w, overflow: overflow, author: author} }
 	return m

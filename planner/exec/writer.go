@@ -5,6 +5,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -42,6 +43,12 @@ type Writer interface {
 	// SchemaVersion returns the version under which clients and other nodes see the given schema. While any node runs an older release,
 	// this is the version that the older release computes.
 	SchemaVersion(*schema.Snapshot) schema.UUID
+}
+
+// UnsyncedWriter is a Writer that can leave the wait for the disk to its caller.
+type UnsyncedWriter interface {
+	// WriteUnsynced is like Write. But if the write lacks only a sync of this node's commit log, it describes that in "rest", and returns.
+	WriteUnsynced(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency, rest *unsynced.Write) error
 }
 
 // ClusterInfo is the content of DESCRIBE CLUSTER. Partitioner and Snitch are class names without their Java packages. Ranges maps the end

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/parser"
@@ -57,6 +58,9 @@ type call struct {
 	// This flag is true once the request has left the connection's goroutine; see call.move.
 	moved bool
 
+	// unsynced is what a plain write still has to wait for when it has been applied.
+	unsynced unsynced.Write
+
 	counting counting
 	// dice is the state of the random numbers that choose the sampled calls.
 	dice uint32
@@ -80,6 +84,7 @@ func newCall(h *Handler) *call {
 
 func (k *call) begin(c *conn, r *server.Request) {
 	k.c, k.r, k.trace, k.moved, k.counting.entry = c, r, nil, false, nil
+	k.unsynced.Sync = nil
 	k.discreet, k.deadline, k.env.Unmask = false, time.Time{}, false
 	k.beginGuard()
 	k.traced = r.Tracing() || k.h.sampled()
@@ -171,7 +176,7 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 	case k.interception != nil && k.intercepted(st):
 	case k.h.heavy(st) || st.large.has(k.c):
 		k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerLarge(st, prepared, p)) })
-	case k.h.waits(st) || k.h.cold(st):
+	case k.h.waits(st) || k.h.cold(st) || k.h.o.SyncsWrites && st.readsSynced(p.Consistency):
 		k.move(k.watch(st, p.Consistency), func() {
 			err := k.answerSmall(st, prepared, p)
 			if errors.Is(err, errTooLong) {
@@ -269,7 +274,7 @@ func (k *call) options(p *wire.QueryParams) {
 	k.opts = exec.Options{
 		Consistency: p.Consistency, Serial: p.SerialConsistency, PageSize: int(p.PageSize), PagingState: p.PagingState,
 		Timestamp: p.Timestamp, HasTimestamp: p.Has(wire.FlagTimestamp), Now: now.UnixMicro(), FixedNow: p.Has(wire.FlagNow), ReadLimits: k.h.o.ReadLimits,
-		Peers: k.h.peers, Deadline: k, Effect: &k.r.Effect,
+		Peers: k.h.peers, Deadline: k, Effect: &k.r.Effect, Unsynced: &k.unsynced,
 	}
 }
 

@@ -33,7 +33,7 @@ func (h *Handler) heavy(st *statement) bool {
 	return true
 }
 
-// waits reports whether st has to wait for other nodes or the commit log.
+// waits reports whether st has to wait for other nodes, or for a storage engine that is behind.
 func (h *Handler) waits(st *statement) bool {
 	if h.o.Waits == nil {
 		return false
@@ -55,6 +55,11 @@ func (s *statement) readsData() bool {
 		return body.Table.Counter
 	}
 	return false
+}
+
+// readsSynced reports whether the statement returns only rows that are synced, so that it may have to wait for the commit log.
+func (s *statement) readsSynced(level cql.Consistency) bool {
+	return level.IsSerial() || s.plan.Table != nil && s.plan.Table.Transactional()
 }
 
 // cold reports whether st is likely to wait for the disk.
@@ -165,11 +170,14 @@ func (k *call) result(res exec.Result, err error) error {
 		k.h.o.Access.Forget()
 	}
 	k.endTrace()
-	if !k.out.begun {
+	switch {
+	case k.unsynced.Sync != nil:
+		k.acknowledge()
+	case k.out.begun:
+		k.reply(k.out.rows.Finish(res.PagingState))
+	default:
 		k.void()
-		return nil
 	}
-	k.reply(k.out.rows.Finish(res.PagingState))
 	return nil
 }
 

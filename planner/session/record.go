@@ -63,6 +63,23 @@ func (k *call) reply(body []byte) {
 	k.r.Reply(wire.OpResult, body)
 }
 
+// acknowledge is reply for a write whose answer the server holds back until k.unsynced is synced.
+func (k *call) acknowledge() {
+	entry, limit := k.counting.entry, k.h.timeouts().Write
+	if entry != nil {
+		k.count(false)
+	}
+	if k.h.recording.Load().wantsResults && k.recordResult() {
+		return
+	}
+	if !k.deadline.IsZero() {
+		limit = k.deadline.Sub(k.r.Arrived)
+	} else if k.unsynced.Kind == cql.WriteCounter {
+		limit = k.h.timeouts().Counter
+	}
+	k.r.Acknowledge(&k.unsynced, limit, entry)
+}
+
 // recordResult records a request that has succeeded. It returns true if a test has replaced the result with an error.
 func (k *call) recordResult() (answered bool) {
 	r := k.h.recording.Load()

@@ -53,9 +53,11 @@ type Options struct {
 	ReadLimits *exec.ReadLimits
 	// Overflow says what to do with cells whose expiry is too late to be stored.
 	Overflow exec.OverflowPolicy
-	// Waits reports whether a write, or a read by key, may have to wait for other nodes, the commit log or compaction. Such a request
+	// Waits reports whether a write, or a read by key, may have to wait for other nodes or for compaction. Such a request
 	// must not block the other requests of its connection. If Waits is nil, no request waits.
 	Waits func(write bool) bool
+	// SyncsWrites is true if the node syncs its commit log before it acknowledges a write.
+	SyncsWrites bool
 	// Cold reports whether reads are likely to wait for the disk. The reads of one connection then run concurrently, so that the disk gets
 	// several requests at a time. If Cold is nil, the answer is always no.
 	Cold func() bool

@@ -52,10 +52,24 @@ func (k *call) count(failed bool) {
 			return
 		}
 	}
+	if k.unsynced.Sync != nil && !failed {
+		k.timeAfterSync(e, statements.Timing{At: k.env.NowMillis, Calls: calls, Key: c.key})
+		return
+	}
 	if c.took == 0 {
 		c.took = time.Since(k.r.Arrived)
 	}
 	e.Time(statements.Timing{At: k.env.NowMillis, Took: c.took, Calls: calls, Key: c.key})
+}
+
+// timeAfterSync records the duration of a write when its answer is sent, so that the duration includes the sync.
+func (k *call) timeAfterSync(e *statements.Entry, t statements.Timing) {
+	ended, arrived := k.unsynced.Ended, k.r.Arrived
+	k.unsynced.Ended = func(err error) {
+		ended(err)
+		t.Took = time.Since(arrived)
+		e.Current().Time(t)
+	}
 }
 
 // withViewer returns the context for a read of system_views.statements.

@@ -19,9 +19,9 @@ import (
 // Mode says when an append is acknowledged. Source: Config.CommitLogSync.
 type Mode uint8
 
-// These are the modes of commitlog_sync. The mode Periodic acknowledges an append at once, and syncs every Options.Period. The mode Batch
-// acknowledges an append after a sync that began later than the append. The mode Group acknowledges as Batch does, but leaves at least
-// Options.Window between the starts of two syncs.
+// These are the modes of commitlog_sync. The mode Periodic acknowledges an append at once. The mode Batch acknowledges an append after a
+// sync that began later than the append. The mode Group acknowledges as Batch does, but leaves at least Options.Window between the starts of
+// two syncs. In every mode, a record that nobody waits for is synced within Options.Period.
 const (
 	Periodic Mode = iota
 	Batch
@@ -35,7 +35,7 @@ const (
 	// Defaults of commitlog_sync_period and commitlog_sync_group_window.
 	DefaultPeriod = 10 * time.Second
 	DefaultWindow = time.Second
-	// writeDelay applies to periodic mode. It is the longest time that a record stays in the buffer if nobody calls Flush.
+	// writeDelay is the longest time that a record stays in the buffer if nobody calls Flush.
 	writeDelay = 100 * time.Millisecond
 	// The buffer is written as soon as it holds writeBytes bytes. Appends wait while it holds maxBuffered bytes.
 	writeBytes  = 256 << 10
@@ -60,15 +60,14 @@ var (
 type Options struct {
 	SegmentSize int // bytes
 	Mode        Mode
-	Period      time.Duration // sync interval in Periodic mode
+	Period      time.Duration // longest time for which a record stays unsynced
 	Window      time.Duration // minimum time between syncs in Group mode
 	// MinSequence is the sequence number of a record that is known to be synced, or 0. If the log ends before that record, it has lost
 	// records.
 	MinSequence uint64
 	// Released is the last sequence number passed to Release. Records up to that number may be missing.
 	Released uint64
-	// InStep makes each appending goroutine prepare new segments itself, so that simulations are deterministic. Otherwise a background
-	// goroutine prepares them.
+	// InStep makes simulations deterministic. Each appending goroutine then prepares new segments itself, and Commit.Then waits for its sync.
 	InStep bool
 	// Notify, unless nil, is called by the appending goroutine after every NotifyBytes bytes.
 	Notify      func()
@@ -117,11 +116,15 @@ type Log struct {
 	buffered int
 	// These are old buffers that are kept for reuse.
 	spare [][]byte
-	point *syncPoint // completed when everything appended so far is synced
-	asked bool       // a sync was requested
-	idle  bool       // the goroutine that syncs is asleep and must be woken
-	late  bool       // periodic mode: the last sync is overdue, so appends wait
-	full  bool       // the disk is too full to write accepted records, so their writers wait
+	// enough is the value of seq at which an append wakes a syncer that waits for more writers.
+	enough uint64
+	// "point" is the next sync, and "begun" is the one before it, or nil. Only the syncer changes them.
+	point, begun *syncPoint
+	asked        bool // a sync was requested, and must not be delayed
+	wanted       bool // a Commit waits for the next sync
+	idle         bool // the goroutine that syncs is asleep and must be woken
+	late         bool // periodic mode: the last sync is overdue, so appends wait
+	full         bool // the disk is too full to write accepted records, so their writers wait
 	// This is the id of the newest segment whose disk space is allocated.
 	prepared uint64
 	// This list holds the segments that have their disk space but no records yet.
@@ -147,8 +150,8 @@ type Log struct {
 	ended   []file        // earlier segments that are not synced yet, oldest first
 	past    []part        // a list whose records were written; its memory is reused
 
-	// The following fields belong to the goroutine that syncs the log. The field "taken" is the sequence number of the oldest record that
-	// this goroutine has not seen yet. The field "crowd" estimates the number of concurrent writers. The estimate is the number of records
+	// The following fields belong to the goroutine that syncs the log. The field "taken" is the sequence number of the first record that
+	// belongs to the next sync, and changes only under mu. The field "crowd" estimates the number of concurrent writers. The estimate is the number of records
 	// that the last sync made durable, plus the number that arrived during that sync.
 	taken, crowd uint64
 	// hasty is the number of upcoming syncs that start without waiting for more writers. It applies only while there are few writers.
@@ -178,42 +181,10 @@ type file struct {
 	lastSync, smallSyncs int
 }
 
-// syncPoint lets writers wait for one sync of the log. When that sync has ended, err holds its result.
-type syncPoint struct {
-	done chan struct{}
-	err  error
-}
-
-func newSyncPoint() *syncPoint { return &syncPoint{done: make(chan struct{})} }
-
-// Commit lets the caller of an append wait until the record is durable.
-type Commit struct{ point *syncPoint }
-
-// Wait returns when the append is as durable as the mode promises, or with the error that prevents it.
-func (c Commit) Wait() error {
-	if c.point == nil {
-		return nil
-	}
-	<-c.point.done
-	return c.point.err
-}
-
-// Done reports whether Wait would return at once.
-func (c Commit) Done() bool {
-	if c.point == nil {
-		return true
-	}
-	select {
-	case <-c.point.done:
-		return true
-	default:
-		return false
-	}
-}
-
 // Open returns the log in dir, which must exist. It reads and writes nothing before ReplayInto.
 func Open(fs vfs.FS, dir string, opts Options) *Log {
-	l := &Log{fs: fs, dir: dir, opts: opts.withDefaults(), kick: make(chan struct{}, 1), rolled: make(chan struct{}, 1), point: newSyncPoint()}
+	l := &Log{fs: fs, dir: dir, opts: opts.withDefaults(), kick: make(chan struct{}, 1), rolled: make(chan struct{}, 1)}
+	l.point = l.newSyncPoint()
 	l.identity = rand.Uint32() | 1
 	l.room.L, l.flushers.ended.L = &l.mu, &l.flushers.mu
 	return l
@@ -276,10 +247,10 @@ func (l *Log) appendUpTo(limit int, pieces [][]byte) (uint64, Commit, error) {
 	seq, before := l.seq, l.buffered
 	l.bufferLocked(pieces, length, sum)
 	var c Commit
-	if l.opts.Mode != Periodic || l.late || l.full {
+	if l.waitsLocked() {
 		c.point = l.point
 	}
-	wake := l.idle || l.opts.Mode == Periodic && before < writeBytes && l.buffered >= writeBytes
+	wake := l.idle || l.seq == l.enough || before < writeBytes && l.buffered >= writeBytes
 	l.idle = false
 	notify := false
 	if l.opts.Notify != nil {
@@ -385,11 +356,11 @@ func (l *Log) partLocked() *part {
 func (l *Log) wake() { wake.Up(l.kick) }
 
 // Flush passes all records appended so far to the operating system, so that they survive if the process is killed. Call it before telling
-// anyone about a record. If there is nothing new, it costs only an atomic read. It does nothing in the modes where appends wait for a
-// sync. After an error, some records may be lost, and nobody must be told about them.
+// anyone about a record. If there is nothing new, it costs only an atomic read. After an error, some records may be lost, and nobody
+// must be told about them.
 func (l *Log) Flush() error {
 	last := l.last.Load()
-	if l.opts.Mode != Periodic || l.written.Load() >= last {
+	if l.written.Load() >= last {
 		return nil
 	}
 	if l.flushers.lead(&l.written, last) {

@@ -98,12 +98,14 @@ func TestAppendAsSyncBegins(t *testing.T) {
 		l.Start()
 		l.writing.Lock()
 		_, first, failed := l.Append([]byte("first"))
+		first.Then(func(error) {})
 		harness.Await(t, "the sync begins", func() bool {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			return l.point != first.point
 		})
 		_, second, err := l.Append([]byte("second"))
+		second.Then(func(error) {})
 		l.writing.Unlock()
 		harness.Await(t, "the second record is acknowledged", second.Done)
 		if err := errors.Join(failed, err, second.Wait(), l.Close()); err != nil {

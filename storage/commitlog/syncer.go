@@ -3,7 +3,6 @@ package commitlog
 import (
 	"errors"
 	"math"
-	"runtime"
 	"slices"
 	"time"
 
@@ -14,143 +13,48 @@ import (
 // zeros is written to unused parts of a segment.
 var zeros [64 << 10]byte
 
-// run is the syncer: it writes the buffered records and syncs them as the mode demands. Records that are appended
-// during a sync wait for the next one.
+// run is the syncer. It syncs as soon as somebody waits for that, and otherwise one period after the first unsynced record appeared. Records
+// that are appended during a sync wait for the next one. It writes buffered records after writeDelay unless somebody has flushed them, and
+// earlier if there are many. Without work it sleeps until it is woken.
 func (l *Log) run() {
-	if l.opts.Mode == Periodic {
-		l.runPeriodic()
-	} else {
-		l.runBatch()
-	}
-	l.finish()
-}
-
-// runBatch syncs whenever there is something to sync. In group mode, it first waits until the group window has passed since the last sync.
-func (l *Log) runBatch() {
-	var last time.Time
-	var took time.Duration // duration of the last sync
-	for l.awaitWork() {
-		if l.opts.Mode == Group {
-			l.awaitWindow(last)
-		} else {
-			l.gather(took)
-		}
-		last = time.Now()
-		if l.write(true) != nil {
-			return
-		}
-		took = time.Since(last)
-	}
-}
-
-// Before a sync, the log may wait for more writers, but that does not always pay off. A wait counts as failed if it took longer than a
-// sync and there are fewer than fewWriters writers. The log then skips the wait for the next hastySyncs syncs, as long as the number of
-// writers stays that low.
-const (
-	fewWriters = 8
-	hastySyncs = 100
-)
-
-// gather briefly delays the next sync, so that the writers released by the last sync can append again and share the next one. Otherwise
-// the first writer would start a sync for itself, and the others would have to wait for two syncs.
-//
-// gather yields the processor until there are as many new records as writers. It gives up when no more records arrive, or when it has
-// taken longer than the last sync did. If other work keeps the processors busy, the delay pays off only with many writers.
-func (l *Log) gather(lastSync time.Duration) {
-	if l.crowd < fewWriters && l.hasty > 0 {
-		l.hasty--
-		return
-	}
-	begun := time.Now()
-	for had, still := uint64(0), 0; ; {
-		l.mu.Lock()
-		have := l.seq - l.taken
-		now := l.asked || l.closing
-		l.mu.Unlock()
-		if still++; have != had {
-			had, still = have, 0
-		}
-		if now || have >= l.crowd || still == 2 {
-			return
-		}
-		if time.Since(begun) > lastSync {
-			l.hasty = hastySyncs
-			return
-		}
-		runtime.Gosched()
-	}
-}
-
-// awaitWork returns true when there are records to sync or a sync was requested, and false when the log closes without
-// either.
-func (l *Log) awaitWork() bool {
-	for {
-		l.mu.Lock()
-		// An empty buffer proves nothing: the last sync may have written a record whose writer waits for the next one.
-		work := l.seq > l.taken || l.asked
-		closing := l.closing
-		l.idle = !work && !closing
-		l.mu.Unlock()
-		if work || closing {
-			return work
-		}
-		<-l.kick
-	}
-}
-
-// awaitWindow sleeps until the end of the group commit window that began at the given time. It returns early if a sync is requested or the
-// log closes.
-func (l *Log) awaitWindow(last time.Time) {
-	timer := time.NewTimer(l.opts.Window - time.Since(last))
-	defer timer.Stop()
-	for {
-		l.mu.Lock()
-		now := l.closing || l.asked
-		l.mu.Unlock()
-		if now {
-			return
-		}
-		select {
-		case <-timer.C:
-			return
-		case <-l.kick:
-		}
-	}
-}
-
-// runPeriodic is the syncer's loop in periodic mode. It writes buffered records after writeDelay unless somebody has flushed them, and
-// earlier if there are many. It syncs one period after the first unsynced record appeared. Without work it sleeps until it is woken.
-func (l *Log) runPeriodic() {
+	defer l.finish()
 	lag := time.AfterFunc(time.Hour, l.setLate)
 	lag.Stop()
 	defer lag.Stop()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
-	synced := l.taken // the sequence number after the last synced record
 	// seen is the value that the log's next sequence number had in the previous iteration.
-	seen := synced
+	seen := l.taken
 	// The time "unsynced" says since when records have been waiting for a sync. The time "buffered" says since when records have been
 	// waiting for a write.
 	var unsynced, buffered time.Time
+	// The last sync began at the time "last", and had the duration "took".
+	var last time.Time
+	var took time.Duration
 	for {
+		now := time.Now()
 		l.mu.Lock()
-		size, asked, closing, next := l.buffered, l.asked, l.closing, l.seq
-		// Go idle only if no record has arrived since the last iteration. Once this goroutine is idle, the next append must wake it, and
-		// under load that would happen after every Flush. While records keep coming, the timer wakes the goroutine often enough.
-		quiet := size == 0 && next == seen
+		size, asked, wanted, closing, next := l.buffered, l.asked, l.wanted, l.closing, l.seq
+		// Go idle only if no record has arrived lately. Once this goroutine is idle, the next append must wake it, and under load that would
+		// happen after every Flush or sync. While records keep coming, the timer wakes the goroutine often enough.
+		quiet := size == 0 && next == seen && now.Sub(last) >= writeDelay
 		l.idle, seen = quiet && !asked && !closing, next
 		l.mu.Unlock()
-		now := time.Now()
 		if quiet {
 			buffered = time.Time{}
 		} else if size == 0 || buffered.IsZero() {
 			buffered = now
 		}
-		if next > synced && unsynced.IsZero() {
-			unsynced = now
-			lag.Reset(l.opts.Period + l.opts.Period/2)
+		if next > l.taken && unsynced.IsZero() {
+			if unsynced = now; l.opts.Mode == Periodic {
+				lag.Reset(l.opts.Period + l.opts.Period/2)
+			}
 		}
-		syncNow := asked || closing || !unsynced.IsZero() && now.Sub(unsynced) >= l.opts.Period
+		if wanted && !asked {
+			l.gather(last, took)
+			now = time.Now()
+		}
+		syncNow := asked || wanted || closing || !unsynced.IsZero() && now.Sub(unsynced) >= l.opts.Period
 		if syncNow || size >= writeBytes || size > 0 && now.Sub(buffered) >= writeDelay {
 			if l.write(syncNow) != nil || closing && l.drained() {
 				return
@@ -159,7 +63,8 @@ func (l *Log) runPeriodic() {
 			if syncNow {
 				lag.Stop()
 				l.clearLate()
-				synced, unsynced = next, time.Time{}
+				unsynced = time.Time{}
+				last, took = now, time.Since(now)
 			}
 			continue
 		}
@@ -204,12 +109,10 @@ func (l *Log) drained() bool {
 // This method writes the buffered records. If the parameter "sync" is true, it also syncs the log. After an error the log has stopped.
 func (l *Log) write(sync bool) error {
 	l.mu.Lock()
-	records := l.seq - l.taken
-	l.taken = l.seq
-	point := l.point
+	before, point := l.taken, l.point
 	if sync {
-		l.asked = false
-		l.point = newSyncPoint()
+		l.taken, l.asked, l.wanted = l.seq, false, false
+		l.begun, l.point = point, l.newSyncPoint()
 	}
 	l.mu.Unlock()
 
@@ -219,23 +122,14 @@ func (l *Log) write(sync bool) error {
 	}
 	if err != nil {
 		err = l.fail(err)
-		point.err = err
-		close(point.done)
-		if !sync {
-			return err
+		if point.end(err); sync {
+			l.point.end(err)
 		}
-		l.mu.Lock()
-		rest := l.point
-		l.mu.Unlock()
-		rest.err = err
-		close(rest.done)
 		return err
 	}
-	l.mu.Lock()
-	l.crowd = records + l.seq - l.taken
-	l.mu.Unlock()
 	if sync {
-		close(point.done)
+		l.crowd = l.LastSequence() + 1 - before
+		point.end(nil)
 	}
 	return nil
 }
@@ -498,10 +392,5 @@ func (l *Log) finish() {
 	if err == nil {
 		err = ErrClosed
 	}
-	err = l.fail(err)
-	l.mu.Lock()
-	point := l.point
-	l.mu.Unlock()
-	point.err = err
-	close(point.done)
+	l.point.end(l.fail(err))
 }

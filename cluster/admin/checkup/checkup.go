@@ -141,6 +141,7 @@ var checks = []struct {
 	{"clocks", "The clocks agree.", true, clocks},
 	{"repairs", "No repair is late.", true, repairs},
 	{"writes", "No decided write is stuck.", true, stuckWrites},
+	{"power-cuts", "A node with a disk syncs each write before it answers.", true, powerCuts},
 	{feedsCheck, "The change feeds keep up.", false, feeds},
 	{"disk", "The disks have room.", true, disks},
 	{leftoverCheck, "The nodes use all files in the folders of their tables.", false, leftovers},

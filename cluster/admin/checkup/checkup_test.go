@@ -110,6 +110,7 @@ func TestFacts(t *testing.T) {
 		{"writes", "Node n2 cannot complete a hint in shop.orders, key 7: no room.", func(_ *Cluster, n *Node) {
 			n.Facts.Stuck = []stuck.Write{{Kind: stuck.Hint, Table: "shop.orders", Key: "7", Cause: "no room"}}
 		}},
+		{"power-cuts", "commitlog_sync is periodic on n2", func(_ *Cluster, n *Node) { n.Facts.Settings["commitlog_sync"] = "periodic" }},
 		{"memory", "Raise its memory_limit by 4.0 GiB", func(_ *Cluster, n *Node) { n.Facts.MemoryLacking, n.Facts.MemoryRaise = 1<<30, 4<<30 }},
 		{"disk", "in memory", func(_ *Cluster, n *Node) { n.Facts.InMemory = true }},
 		{"disk", "512 MiB of 10 GiB free in /log", func(_ *Cluster, n *Node) { n.Facts.Disks[1].Free = 512 << 20 }},

@@ -65,3 +65,9 @@ func (c *Cluster) differing(valueOf func(*Facts) (value string, known bool)) str
 	}
 	return strings.Join(values, "; ")
 }
+
+// powerCuts reports the nodes that acknowledge writes before they sync them.
+func powerCuts(c *Cluster) []admin.Finding {
+	return c.onNodes(func(f *Facts) bool { return f.Settings["commitlog_sync"] == "periodic" && !f.InMemory },
+		"commitlog_sync is periodic on %s, so a power cut can lose acknowledged writes.", "Set commitlog_sync: batch, and restart.", "")
+}

@@ -35,6 +35,7 @@ func (fixedRing) Owes(string) bool                   { return false }
 func (fixedRing) Remade(schema.UUID, uint64) bool    { return false }
 func (fixedRing) HasTransactions() bool              { return false }
 func (fixedRing) Land(schema.UUID) error             { return errors.ErrUnsupported }
+func (fixedRing) DurableWrites(string) bool          { return true }
 func (fixedRing) PeersSupport(*feature.Feature) bool { return true }
 func (fixedRing) Suspect(*ring.Node) bool            { return false }
 func (fixedRing) DiskDoubted() bool                  { return false }

@@ -6,10 +6,10 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// InForce returns the values for system_views.settings. It includes the settings that were set, and the settings whose default in Helenus
-// differs from the default in Cassandra. It contains no passwords or keys.
+// InForce returns the values for system_views.settings. It includes the settings that were set or implied, and the settings whose default in
+// Helenus differs from the default in Cassandra. It contains no passwords or keys.
 func (c *Config) InForce() map[string]string {
-	all, cassandra := maps.Clone(c.Given), Default()
+	all, cassandra, helenus := maps.Clone(c.Given), Default(), Default()
 	for i := range settings {
 		s := &settings[i]
 		standard := knownDefaults[s.name]
@@ -19,7 +19,8 @@ func (c *Config) InForce() map[string]string {
 		if all[s.name] != "" || s.current(c) == "" || standard == "" || standard == "?" {
 			continue
 		}
-		if s.set(cassandra, &yaml.Node{Kind: yaml.ScalarNode, Value: standard}, false) != nil || s.current(cassandra) != s.current(c) {
+		if s.set(cassandra, &yaml.Node{Kind: yaml.ScalarNode, Value: standard}, false) != nil || s.current(cassandra) != s.current(c) ||
+			s.current(helenus) != s.current(c) {
 			all[s.name] = s.current(c)
 		}
 	}

@@ -26,12 +26,10 @@ var dataSettings = section{"Data and commit log", []setting{
 	text("commitlog_directory", func(c *Config) *string { return &c.CommitlogDir }).
 		says("The folder of the commit log. By default it is in the data folder."),
 	choice("commitlog_sync", func(c *Config) *string { return &c.CommitlogSync }, "", "periodic", "batch", "group").
-		byDefault("periodic").
+		byDefault("batch").
 		says("When the commit log is synced to disk. With `batch` or `group`, the node syncs before it acknowledges a write. With " +
-			"`periodic`, it acknowledges first and syncs later."),
-	duration("commitlog_sync_period", "commitlog_sync_period_in_ms", func(c *Config) *time.Duration { return &c.CommitlogSyncPeriod }).
-		byDefault(commitlog.DefaultPeriod).
-		says("How often the commit log is synced with `commitlog_sync: periodic`. A power failure can lose the writes of one period."),
+			"`periodic`, it acknowledges first, and a [power cut](production.md#power-cuts) can lose the write."),
+	syncPeriod(),
 	duration("commitlog_sync_group_window", "commitlog_sync_group_window_in_ms",
 		func(c *Config) *time.Duration { return &c.CommitlogGroupWindow }).
 		byDefault(10 * time.Millisecond).
@@ -72,3 +70,18 @@ var dataSettings = section{"Data and commit log", []setting{
 	tuned(tuning.SnapshotLinks),
 	tuned(tuning.IncrementalBackups),
 }}
+
+// syncPeriod declares commitlog_sync_period. Whoever names a period and no mode has asked for the mode "periodic".
+func syncPeriod() setting {
+	s := duration("commitlog_sync_period", "commitlog_sync_period_in_ms", func(c *Config) *time.Duration { return &c.CommitlogSyncPeriod }).
+		byDefault(commitlog.DefaultPeriod).
+		says("How often the commit log is synced if no write waits for that. If `commitlog_sync` is not set, this chooses `periodic`.")
+	setPeriod := s.set
+	s.set = func(c *Config, v *yaml.Node, old bool) error {
+		if c.Given["commitlog_sync"] == "" {
+			c.CommitlogSync = "periodic"
+		}
+		return setPeriod(c, v, old)
+	}
+	return s
+}

@@ -29,7 +29,8 @@ func WriteStock(w io.Writer) error {
 	key, link := regexp.MustCompile(`^(?:# ?)?(\w+):`), regexp.MustCompile(`\[([^]]+)]\([^)]*\)`)
 	var file strings.Builder
 	file.WriteString(stockIntro)
-	for line := range strings.Lines(stockLayout) {
+	// Cassandra's value would let a power cut lose acknowledged writes.
+	for line := range strings.Lines(strings.Replace(stockLayout, "\ncommitlog_sync: periodic\n", "\ncommitlog_sync: batch\n", 1)) {
 		if m := key.FindStringSubmatch(line); m != nil {
 			// A comment is one line, because a wrapped line could begin with a name that a script looks for.
 			file.WriteString("\n# " + link.ReplaceAllString(describe(m[1]), "$1") + "\n")

@@ -32,3 +32,21 @@ func TestStock(t *testing.T) {
 		}
 	}
 }
+
+// TestWritesAreSyncedUnlessNamed includes the file that the images start from.
+func TestWritesAreSyncedUnlessNamed(t *testing.T) {
+	var stock strings.Builder
+	if err := WriteStock(&stock); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range [][2]string{
+		{"", "batch"}, {stock.String(), "batch"}, {stockLayout, "periodic"},
+		{"commitlog_sync_period: 1s", "periodic"}, {"commitlog_sync_period_in_ms: 1000", "periodic"}, {"commitlog_sync_period:", "batch"},
+		{"commitlog_sync_period: 1s\ncommitlog_sync: group", "group"}, {"commitlog_sync: group\ncommitlog_sync_period: 1s", "group"},
+	} {
+		cfg, _, err := load(t, c[0], false)
+		if shown := cfg.InForce()["commitlog_sync"]; err != nil || cfg.CommitlogSync != c[1] || shown != c[1] {
+			t.Errorf("%.60q gives %s, which is shown as %q: %v", c[0], cfg.CommitlogSync, shown, err)
+		}
+	}
+}

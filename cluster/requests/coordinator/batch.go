@@ -214,7 +214,7 @@ func (b *batch) ask(n *ring.Node, done func(error)) {
 		b.mu.Unlock()
 		done(err)
 	}
-	if b.c.inline(n) {
+	if b.c.inline(n) && !b.c.syncsWrites {
 		end(b.c.local.KeepBatch(b.id, b.body[len(b.id):]))
 		return
 	}

@@ -35,8 +35,10 @@ type Options struct {
 	// SyncConditionalWrites makes the Paxos votes for a partition with several replicas durable in every mode of the commit log. Such a
 	// vote then always waits for the disk.
 	SyncConditionalWrites bool
-	Batchlog              BatchlogStrategy
-	Timeouts              Timeouts
+	// SyncsWrites is true if the local replica acknowledges every write only after a sync. All Paxos votes are then durable too.
+	SyncsWrites bool
+	Batchlog    BatchlogStrategy
+	Timeouts    Timeouts
 }
 
 // Coordinator sends requests to replicas for the clients of one node. It is safe for concurrent use.
@@ -79,6 +81,7 @@ type state struct {
 
 	health                Health
 	syncConditionalWrites bool
+	syncsWrites           bool
 	maxMessage            int
 	relays                relays
 	batchlog              BatchlogStrategy
@@ -92,6 +95,7 @@ func New(self *ring.Node, by token.Partitioner, local Replica, store Store, net 
 	c := &Coordinator{local: local, net: net, state: &state{
 		self: self, partitioner: by, clock: env, chance: env, time: times, cluster: cluster, store: store, health: health, hints: hints,
 		batchlog: o.Batchlog, maxMessage: cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage), syncConditionalWrites: o.SyncConditionalWrites,
+		syncsWrites: o.SyncsWrites,
 	}}
 	c.rounds.Store(uint32(env.Random(1 << 32)))
 	c.relays.tickets.Store(uint64(env.Random(1 << 62)))

@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -40,14 +41,16 @@ type fake struct {
 
 func (*fake) Check([]request.Mutation) error { return nil }
 
-func (f *fake) ApplyDecided(_ stuck.Kind, ms []request.Mutation) error { return f.Apply(ms) }
+func (f *fake) ApplyDecided(_ stuck.Kind, ms []request.Mutation) (unsynced.Sync, error) {
+	return f.Apply(ms)
+}
 
-func (f *fake) Apply([]request.Mutation) error {
+func (f *fake) Apply([]request.Mutation) (unsynced.Sync, error) {
 	f.got.Add(1)
 	if f.fate == fails {
-		return errors.New("disk on fire")
+		return nil, errors.New("disk on fire")
 	}
-	return nil
+	return nil, nil
 }
 
 // bubbleClock is the virtual time of a synctest bubble.

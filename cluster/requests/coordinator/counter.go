@@ -9,34 +9,42 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
 // WriteCounter applies increments. For each partition, one replica is the leader. The leader adds the increments to its own shard and
 // replicates the shard. If this node is a replica, it is the leader. Otherwise the leader is the nearest replica in this node's data
-// center. Increments are never retried, because an increment that timed out may have been counted.
+// center. Increments are never retried, because an increment that timed out may have been counted. The sync in the result is as for
+// WriteUnsynced.
 //
 // Source: org.apache.cassandra.service.StorageProxy.mutateCounter. Deviation: Cassandra picks the leader at random, and Cassandra's leader
 // reports success even if the other replicas do not answer.
-func (c *Coordinator) WriteCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency) error {
-	return wait(func(done func(error)) { c.StartCounter(p, ms, cl, done) })
+func (c *Coordinator) WriteCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency) (unsynced.Sync, error) {
+	if !c.onlyLocal(p, ms) {
+		return nil, wait(func(done func(error)) { c.StartCounter(p, ms, cl, done) })
+	}
+	if err := c.canCount(p, ms, cl); err != nil {
+		return nil, err
+	}
+	_, s, err := c.count(p, ms)
+	return s, c.WriteError(err, cl, cql.WriteCounter)
 }
 
-// StartCounter is the asynchronous form of WriteCounter.
-func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, done func(error)) {
+// canCount checks that each partition has a live replica to lead its write, and enough replicas for the level.
+func (c *Coordinator) canCount(p *ring.Placement, ms []request.Mutation, cl cql.Consistency) error {
 	for i := range ms {
-		if !slices.ContainsFunc(p.Replicas(ms[i].Token), c.alive) { // no replica is up to lead the write
-			done(cql.UnavailableError(cl, "", p.BlockFor(cl, c.self.DC), 0))
-			return
+		if !slices.ContainsFunc(p.Replicas(ms[i].Token), c.alive) {
+			return cql.UnavailableError(cl, "", p.BlockFor(cl, c.self.DC), 0)
 		}
 	}
-	if err := c.sufficient(p, ms, cl); err != nil {
+	return c.sufficient(p, ms, cl)
+}
+
+// StartCounter is the asynchronous form of WriteCounter. Its result includes the sync.
+func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, done func(error)) {
+	if err := c.canCount(p, ms, cl); err != nil {
 		done(err)
-		return
-	}
-	if c.onlyLocal(p, ms) {
-		_, err := c.count(p, ms)
-		done(c.WriteError(err, cl, cql.WriteCounter))
 		return
 	}
 	groups := byPartition(ms)
@@ -118,21 +126,23 @@ func (c *Coordinator) lacksShard(m request.Mutation) bool {
 
 // lead applies increments locally and replicates the result.
 func (c *Coordinator) lead(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, timeout time.Duration, done func(error)) {
-	led, err := c.count(p, ms)
-	if err != nil {
-		done(c.WriteError(err, cl, cql.WriteCounter))
-		return
-	}
-	c.startWrite(p, led, cl, cql.WriteCounter, timeout, true, c.made(), done)
+	led, s, err := c.count(p, ms)
+	unsynced.Then(s, err, func(err error) {
+		if err != nil {
+			done(c.WriteError(err, cl, cql.WriteCounter))
+			return
+		}
+		c.startWrite(p, led, cl, cql.WriteCounter, timeout, true, c.made(), done)
+	})
 }
 
 // This method adds increments to this node's counter shards, and returns the new shards.
-func (c *Coordinator) count(p *ring.Placement, ms []request.Mutation) (led []request.Mutation, err error) {
+func (c *Coordinator) count(p *ring.Placement, ms []request.Mutation) (led []request.Mutation, s unsynced.Sync, err error) {
 	err = c.fenced(p.Epoch, func() (err error) {
-		led, err = c.local.Lead(ms)
+		led, s, err = c.local.Lead(ms)
 		return err
 	})
-	return led, err
+	return led, s, err
 }
 
 // Server delivers the requests of other coordinators.

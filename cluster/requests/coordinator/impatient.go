@@ -38,6 +38,6 @@ func (w *writing) limitWait(wait time.Duration, replicas []*ring.Node) {
 		out := w.outcome(Waiting, nil, nil)
 		w.acks.status = Failed // later answers must not change the counts that "done" may read
 		w.mu.Unlock()
-		done(out)
+		w.report(Waiting, out, done)
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -18,28 +19,31 @@ import (
 // Replica is the local replica. Besides plain reads and writes, it runs counter writes and conditional writes, which must read before they
 // write. It is safe for concurrent use.
 type Replica interface {
-	// Apply writes the mutations atomically, and returns when they are as durable as commitlog_sync requires. It keeps no reference to the
-	// mutations.
-	Apply(ms []request.Mutation) error
+	// Apply writes the mutations atomically, and keeps no reference to them. It returns the sync for which an acknowledgement must wait, or
+	// nil if there is none.
+	Apply(ms []request.Mutation) (unsynced.Sync, error)
 	// ApplyDecided applies a write that other replicas have applied or will apply. Unlike Apply, it does not refuse the write because of
 	// the write's size or content. If the write fails anyway, the replica reports it to the operator as a stuck write of the given kind
 	// (see package stuck).
-	ApplyDecided(kind stuck.Kind, ms []request.Mutation) error
+	ApplyDecided(kind stuck.Kind, ms []request.Mutation) (unsynced.Sync, error)
+	// Tail returns the sync after which the rows of a table that were read so far are as durable as an acknowledged write, or nil.
+	Tail(t *schema.Table) unsynced.Sync
 	// Check tests the mutations without applying them. It returns the errors of Apply that do not depend on the stored data, such as the
 	// error for mutations that are too large.
 	Check(ms []request.Mutation) error
 	// Lead makes this node the leader of a counter write. It turns the increments into counter contexts of this node, applies the
-	// contexts, and returns them for the other replicas.
-	Lead(ms []request.Mutation) ([]request.Mutation, error)
+	// contexts, and returns them for the other replicas. They must not be sent before the sync has ended.
+	Lead(ms []request.Mutation) ([]request.Mutation, unsynced.Sync, error)
 	// Agree runs a conditional write in one step, for a partition with no other replica. The write takes its place in the same order as
 	// the Paxos rounds of other nodes. While the partition is locked, "choose" returns the lowest write timestamp, which must exceed its
-	// earlier results. The callback "decide" receives the write timestamp, and returns the mutations, if there are any.
+	// earlier results. The callback "decide" receives the write timestamp, and returns the mutations, if there are any. The
+	// caller must wait for Tail before it reports the decision.
 	Agree(t *schema.Table, key []byte, choose func() int64, decide func(ballot int64) ([]request.Mutation, error)) error
 	// Read returns the rows, deletions included. An error from the iterator counts as a failure of the replica.
 	Read(ctx context.Context, rd *request.Read) (row.Iterator, error)
 	// Answer runs a read, and appends the result to dst in the encoding of package answer.
 	Answer(ctx context.Context, dst []byte, rd *request.Read) ([]byte, error)
-	// KeepBatch stores a logged batch until DropBatch is called with the batch's id.
+	// KeepBatch stores a logged batch until DropBatch is called with the batch's id. Only KeepBatch waits for a sync.
 	KeepBatch(id schema.UUID, record []byte) error
 	DropBatch(id schema.UUID) error
 	// Batches calls f for each stored batch that is older than the given age.
@@ -110,6 +114,8 @@ type Store interface {
 	Lacks(rd *request.Read) bool
 	// Held estimates how many partitions and rows of a table the local replica holds.
 	Held(t *schema.Table) request.Held
+	// AwaitsSync reports whether this node acknowledges a write to a table only after a sync.
+	AwaitsSync(t *schema.Table) bool
 	// Slowed reports whether the local replica delays writes.
 	Slowed() bool
 	// TombstoneShare returns the number of tombstones after which a read may pause.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -20,19 +21,17 @@ type noting struct {
 }
 
 // Apply implements Replica.
-func (n *noting) Apply(ms []request.Mutation) error {
+func (n *noting) Apply(ms []request.Mutation) (unsynced.Sync, error) {
 	n.note("Appending to commitlog")
-	err := n.Replica.Apply(ms)
-	n.written(ms)
-	return err
+	defer n.written(ms)
+	return n.Replica.Apply(ms)
 }
 
 // ApplyDecided implements Replica.
-func (n *noting) ApplyDecided(kind stuck.Kind, ms []request.Mutation) error {
+func (n *noting) ApplyDecided(kind stuck.Kind, ms []request.Mutation) (unsynced.Sync, error) {
 	n.note("Appending to commitlog")
-	err := n.Replica.ApplyDecided(kind, ms)
-	n.written(ms)
-	return err
+	defer n.written(ms)
+	return n.Replica.ApplyDecided(kind, ms)
 }
 
 // Agree implements Replica.

@@ -31,6 +31,9 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 		if err != nil {
 			return nil, c.ReadError(err, cl)
 		}
+		if cl.IsSerial() {
+			it = &syncedRows{Iterator: it, c: c, table: rd.Table, level: cl}
+		}
 		if rd.Narrow() {
 			return it, nil
 		}

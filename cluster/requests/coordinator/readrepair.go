@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -156,7 +156,8 @@ func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Muta
 		done(err)
 	}
 	if c.writesInline(to) {
-		end(nil, c.fenced(epoch, func() error { return c.local.ApplyDecided(stuck.BatchOrRepair, ms) }))
+		s, err := c.applyHere(epoch, ms, true)
+		unsynced.Then(s, err, func(err error) { end(nil, err) })
 		return
 	}
 	c.call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: c.timeouts.Load().Write, Epoch: epoch}, end)

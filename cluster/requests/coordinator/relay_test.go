@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -78,7 +79,7 @@ func (n *farNode) start() {
 	n.coord.Serve(n.host, func(f func()) { f() })
 	n.host.Handle(messaging.Write, func(q *messaging.Request, reply func([]byte, error)) {
 		n.epochs[q.Epoch] = true
-		reply(nil, n.Apply(n.ring.decode(q.Body)))
+		reply(nil, unsynced.Wait(n.Apply(n.ring.decode(q.Body))))
 	})
 }
 
@@ -99,11 +100,11 @@ func (r *farRing) decode(b []byte) []request.Mutation {
 
 func (r *farRing) at(addr netip.AddrPort) *farNode { return r.nodes[addr.Addr().As4()[3]-1] }
 
-func (n *farNode) Apply(ms []request.Mutation) error {
+func (n *farNode) Apply(ms []request.Mutation) (unsynced.Sync, error) {
 	if n.refusal == nil {
 		n.has[string(ms[0].Key)] = true
 	}
-	return n.refusal
+	return nil, n.refusal
 }
 
 func (n *farNode) Keep(x *ring.Node, mutations []byte, _ time.Time) bool {

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -422,7 +422,8 @@ func (r *repair) send(lacks [][]request.Mutation) error {
 			done(nil, nil)
 		case r.c.isSelf(nodes[i]):
 			if !r.Preview {
-				done(nil, r.c.fenced(r.p.Epoch, func() error { return r.c.local.ApplyDecided(stuck.BatchOrRepair, ms) }))
+				s, err := r.c.applyHere(r.p.Epoch, ms, true)
+				unsynced.Then(s, err, func(err error) { done(nil, err) })
 				return
 			}
 			done(nil, nil)

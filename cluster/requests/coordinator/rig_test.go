@@ -49,6 +49,7 @@ func (rig) TruncatedAt(schema.UUID) int64               { return 0 }
 func (rig) Purged(*schema.Table) int64                  { return 0 }
 func (rig) Lacks(*request.Read) bool                    { return false }
 func (rig) Held(*schema.Table) request.Held             { return request.Held{} }
+func (rig) AwaitsSync(*schema.Table) bool               { return false }
 func (rig) Slowed() bool                                { return false }
 func (rig) Contended(*schema.Table, []byte)             {}
 func (rig) Suspect(*ring.Node) bool                     { return false }

@@ -73,7 +73,7 @@ type round struct {
 func (c *Coordinator) newRound(ctx context.Context, p *ring.Placement, rd *request.Read, serial cql.Consistency) *round {
 	r := &round{c: c, ctx: ctx, p: p, rd: rd, serial: serial}
 	r.elect()
-	r.synced = c.syncConditionalWrites && len(r.writers) > 1
+	r.synced = c.syncsWrites || c.syncConditionalWrites && len(r.writers) > 1
 	r.deadline = c.clock.Now().Add(c.timeouts.Load().CAS)
 	return r
 }
@@ -412,7 +412,8 @@ func (r *round) carryOut(change []byte) {
 		}
 	}
 	w.spread(live, m, r.flying.Load())
-	if self && !r.c.writesInline(r.c.self) {
+	// The caller may be the goroutine that reads the answers of a peer, which must not wait for a sync.
+	if self && (!r.c.writesInline(r.c.self) || r.c.syncsWrites) {
 		w.send(r.c.self, m, r.flying.Load(), nil)
 	} else if self {
 		w.end(r.c.self, commitHere())

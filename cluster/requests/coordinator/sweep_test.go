@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/storage"
@@ -88,11 +89,13 @@ func newSweptRingIn(t *testing.T, nodes int, dir string) *sweptRing {
 	return r
 }
 
-func (x *sweptReplica) ApplyDecided(_ stuck.Kind, ms []request.Mutation) error { return x.Apply(ms) }
+func (x *sweptReplica) ApplyDecided(_ stuck.Kind, ms []request.Mutation) (unsynced.Sync, error) {
+	return x.Apply(ms)
+}
 
-func (x *sweptReplica) Apply(ms []request.Mutation) error {
+func (x *sweptReplica) Apply(ms []request.Mutation) (unsynced.Sync, error) {
 	_, err := x.engine.Apply(ms)
-	return err
+	return nil, err
 }
 
 func (x *sweptReplica) Answer(ctx context.Context, dst []byte, rd *request.Read) ([]byte, error) {
@@ -120,7 +123,7 @@ func (r *sweptRing) Call(to netip.AddrPort, m messaging.Message, done func([]byt
 			b, err = Compare(context.Background(), x, m.Body, table)
 		default:
 			ms, _ := request.DecodeMutations(m.Body, table)
-			err = x.Apply(ms)
+			err = unsynced.Wait(x.Apply(ms))
 		}
 		r.mu.Lock()
 		if m.Verb == messaging.Survey {
@@ -148,7 +151,7 @@ func (r *sweptRing) change(to []*sweptReplica, k int, f func(b *request.Builder)
 	b.Reset(r.table, int4(k), token.Murmur3{}.Token(int4(k)))
 	f(&b)
 	for _, x := range to {
-		if err := x.Apply([]request.Mutation{b.Mutation()}); err != nil {
+		if err := unsynced.Wait(x.Apply([]request.Mutation{b.Mutation()})); err != nil {
 			r.t.Fatal(err)
 		}
 	}

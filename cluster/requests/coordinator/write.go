@@ -12,26 +12,32 @@ import (
 	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
 // Write applies mutations, and returns when each partition has met the given consistency level. If only this node holds the partitions,
 // their mutations are applied atomically. The caller may reuse the mutations afterwards.
 func (c *Coordinator) Write(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
+	return c.WriteError(unsynced.Wait(c.WriteUnsynced(p, ms, cl, t)), cl, t)
+}
+
+// WriteUnsynced is like Write. But if only this node holds the partitions, it may return a sync, for which the caller must still wait.
+func (c *Coordinator) WriteUnsynced(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) (unsynced.Sync, error) {
 	local := c.onlyLocal(p, ms)
 	if local && cl == cql.One { // this node alone satisfies the level
 		return c.writeLocal(p, ms, cl, t)
 	}
 	if err := c.sufficient(p, ms, cl); err != nil {
-		return err
+		return nil, err
 	}
 	if local {
 		return c.writeLocal(p, ms, cl, t)
 	}
 	if err := c.checkWrite(ms); err != nil {
-		return err
+		return nil, err
 	}
-	return wait(func(done func(error)) { c.startWrites(p, ms, cl, t, c.made(), done) })
+	return nil, wait(func(done func(error)) { c.startWrites(p, ms, cl, t, c.made(), done) })
 }
 
 // StartWrite is the asynchronous form of Write.
@@ -77,8 +83,22 @@ func (c *Coordinator) onlyLocal(p *ring.Placement, ms []request.Mutation) bool {
 }
 
 // writeLocal is the fast path for a write that has no remote replica. It needs no goroutine, timer or allocation.
-func (c *Coordinator) writeLocal(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
-	return c.WriteError(c.fenced(p.Epoch, func() error { return c.local.Apply(ms) }), cl, t)
+func (c *Coordinator) writeLocal(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) (unsynced.Sync, error) {
+	s, err := c.applyHere(p.Epoch, ms, false)
+	return s, c.WriteError(err, cl, t)
+}
+
+// applyHere applies mutations on the local replica, and does not wait for their sync. The replica must not refuse them if "decided" is true.
+func (c *Coordinator) applyHere(epoch uint64, ms []request.Mutation, decided bool) (s unsynced.Sync, err error) {
+	err = c.fenced(epoch, func() (err error) {
+		if decided {
+			s, err = c.local.ApplyDecided(stuck.BatchOrRepair, ms)
+		} else {
+			s, err = c.local.Apply(ms)
+		}
+		return err
+	})
+	return s, err
 }
 
 // WriteError converts an error of the local replica to a WriteFailure. Client-facing errors pass through.
@@ -100,13 +120,18 @@ func (c *Coordinator) WriteError(err error, cl cql.Consistency, t cql.WriteType)
 // startWrites writes all partitions in parallel. If several partitions fail, "done" gets the error of the first of them.
 func (c *Coordinator) startWrites(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, made time.Time, done func(error)) {
 	if len(ms) == 1 {
-		c.startWrite(p, ms, cl, t, c.timeouts.Load().Write, false, made, done)
+		c.startWrite(p, ms, cl, t, c.timeouts.Load().Write, false, made, done).endAfterSync()
 		return
 	}
 	groups := byPartition(ms)
 	all := &joined{errs: make([]error, len(groups)), left: len(groups), done: done, partly: func(err error) error { return c.PartlyApplied(err, cl, t) }}
+	// The first request for a sync starts it. So all partitions are applied before, and share that sync.
+	local := make([]localWrite, len(groups))
 	for i, g := range groups {
-		c.startWrite(p, g, cl, t, c.timeouts.Load().Write, false, made, func(err error) { all.end(i, err) })
+		local[i] = c.startWrite(p, g, cl, t, c.timeouts.Load().Write, false, made, func(err error) { all.end(i, err) })
+	}
+	for _, l := range local {
+		l.endAfterSync()
 	}
 }
 
@@ -183,6 +208,8 @@ type writing struct {
 	// decided is set if a majority has accepted the write in Paxos. The next proposer would commit the write, so it already meets the
 	// level ANY.
 	decided bool
+	// savesHints is set if a hint meets the level ANY only once it is synced.
+	savesHints bool
 	// three holds the live replicas, which saves an allocation at the usual replication factor.
 	three [3]*ring.Node
 
@@ -199,12 +226,13 @@ type writing struct {
 
 // startWrite sends one partition's mutations to all replicas of the partition, and keeps no reference to the mutations. The parameter
 // "applied" is true if the local replica has already applied the mutations. Replicas that are down or do not answer get hints. The
-// parameter "made" is stored as the creation time of those hints.
+// parameter "made" is stored as the creation time of those hints. Unless "applied" is true, the caller must call endAfterSync on the result.
 func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, timeout time.Duration, applied bool,
-	made time.Time, done func(error)) {
+	made time.Time, done func(error)) (local localWrite) {
 	replicas := p.Writers(ms[0].Token)
 	body := request.EncodeMutations(make([]byte, 0, request.EncodedSize(ms)+c.routeRoom(replicas)), ms)
 	w := &writing{c: c, kind: t, body: body, made: made, shared: len(replicas) > 1 || t == cql.WriteBatch, done: done}
+	w.savesHints = cl == cql.Any && c.store.AwaitsSync(ms[0].Table)
 	live, self := w.three[:0], false
 	for _, n := range replicas {
 		switch {
@@ -225,7 +253,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	}
 	if self && !applied && len(live) > 1 && slices.ContainsFunc(ms, func(m request.Mutation) bool { return len(m.Table.Views) > 0 }) {
 		own := request.Clone(ms)
-		w.hold(m, func() error { return w.applyHere(p, own) })
+		w.hold(m, func() error { return unsynced.Wait(c.applyHere(p.Epoch, own, c.replaying)) })
 		self = false
 	}
 	flying := c.Depart()
@@ -239,10 +267,28 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	if self && applied {
 		w.end(c.self, nil)
 	} else if self {
-		w.end(c.self, w.applyHere(p, ms))
+		if s, err := c.applyHere(p.Epoch, ms, c.replaying); err != nil || s == nil {
+			w.end(c.self, err)
+		} else {
+			local = localWrite{w, s}
+		}
 	}
 	w.end(nil, nil) // all replicas have been asked
 	w.limitWait(timeout, replicas)
+	return local
+}
+
+// localWrite is a write whose local replica lacks only its sync. The zero value stands for any other write.
+type localWrite struct {
+	w    *writing
+	sync unsynced.Sync
+}
+
+// endAfterSync starts the sync, and counts its result as the answer of the local replica. Other replicas may meet the level before that.
+func (l localWrite) endAfterSync() {
+	if w := l.w; w != nil {
+		l.sync.Then(func(err error) { w.end(w.c.self, err) })
+	}
 }
 
 // expect makes the write wait for the given replicas of a token. While that token moves to other nodes, the consistency level must be met
@@ -255,17 +301,6 @@ func (w *writing) expect(p *ring.Placement, cl cql.Consistency, asked []*ring.No
 
 // notLone returns the value of messaging.Message.NotLone for the write.
 func (w *writing) notLone(replicas int) bool { return w.acks.Need > 1 || replicas <= 1 }
-
-// applyHere applies the mutations of startWrite on the local replica.
-func (w *writing) applyHere(p *ring.Placement, ms []request.Mutation) error {
-	c := w.c
-	return c.fenced(p.Epoch, func() error {
-		if c.replaying {
-			return c.local.ApplyDecided(stuck.BatchOrRepair, ms)
-		}
-		return c.local.Apply(ms)
-	})
-}
 
 // send sends the write to one replica, and passes the result to the callback "done". If "done" is nil, the result goes to the method
 // w.end.
@@ -325,7 +360,30 @@ func (w *writing) end(n *ring.Node, err error) {
 	w.done = nil
 	out := w.outcome(status, n, err)
 	w.mu.Unlock()
-	done(out)
+	w.report(status, out, done)
+}
+
+// report passes the write's outcome to "done". If only hints hold the write, it may have to sync them first.
+func (w *writing) report(status Status, out error, done func(error)) {
+	if out != nil || status == Met || !w.savesHints {
+		done(out)
+		return
+	}
+	var reported atomic.Bool
+	report := func(saved bool) {
+		switch {
+		case reported.Swap(true):
+		case saved:
+			done(nil)
+		default:
+			done((&Acks{Consistency: cql.Any, Need: 1}).WriteTimeout(w.kind))
+		}
+	}
+	stop := w.c.clock.AfterFunc(w.c.timeouts.Load().Write, func() { report(false) })
+	w.c.hints.Save(func(saved bool) {
+		stop()
+		report(saved)
+	})
 }
 
 // hintsRefusal reports whether to store a hint for a replica that has refused the write. That is done only at the level ANY, where a hint

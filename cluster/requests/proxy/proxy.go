@@ -22,6 +22,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/storage"
@@ -52,13 +53,17 @@ type Options struct {
 
 // New returns a Proxy that has measured no request yet.
 func New(o Options) *Proxy {
-	return &Proxy{opts: needs.All(o)}
+	px := &Proxy{opts: needs.All(o)}
+	px.endUntimedWrite = timing{failed: &px.Times.Failed[Writes]}.end
+	return px
 }
 
 // Proxy passes the reads and writes of clients on to the coordinator. Source: org.apache.cassandra.service.StorageProxy.
 type Proxy struct {
 	opts  Options
 	Times Times
+	// endUntimedWrite is timing.end for all writes whose latency is not measured. It saves them an allocation.
+	endUntimedWrite func(error)
 }
 
 // NewTrace starts a trace for the client with the given address. The given parameters appear in system_traces.sessions.
@@ -148,31 +153,52 @@ func (px *Proxy) Split(rd *request.Read, cl cql.Consistency) *request.Split {
 }
 
 // Write implements exec.Writer. It applies the given mutations as one atomic change.
-func (px *Proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) (err error) {
+func (px *Proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error {
+	var w unsynced.Write
+	if err := px.WriteUnsynced(ctx, ms, kind, cl, &w); err != nil || w.Sync == nil {
+		return err
+	}
+	err := px.opts.Coordinator.WriteError(w.Sync.Wait(), cl, kind)
+	w.Ended(err)
+	return err
+}
+
+// WriteUnsynced implements exec.UnsyncedWriter.
+func (px *Proxy) WriteUnsynced(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency, rest *unsynced.Write) error {
 	if err := px.opts.Health.WriteRefusal(ctx, ms, cl); err != nil || len(ms) == 0 {
 		return err
 	}
 	t := px.Times.timeWrite(ms, !px.opts.Cluster.HasPeers())
-	defer func() {
-		// The error is replaced by "table does not exist" only if all tables of the write were dropped. Otherwise the write may have been
-		// applied to the remaining tables.
-		if t.end(err); err != nil && sliceutil.All(ms, func(m request.Mutation) bool { return !px.opts.Engine.Serves(m.Table) }) {
-			err = px.opts.Store.OrUnknown(ms[0].Table, err)
+	s, err := px.admitAndWrite(ctx, ms, kind, cl)
+	if err == nil && s != nil {
+		*rest = unsynced.Write{Sync: s, Kind: kind, Level: cl, Ended: px.endUntimedWrite}
+		if !t.begun.IsZero() {
+			rest.Ended = t.end
 		}
-	}()
+		return nil
+	}
+	// The error is replaced by "table does not exist" only if all tables of the write were dropped. Otherwise the write may have been
+	// applied to the remaining tables.
+	if t.end(err); err != nil && sliceutil.All(ms, func(m request.Mutation) bool { return !px.opts.Engine.Serves(m.Table) }) {
+		err = px.opts.Store.OrUnknown(ms[0].Table, err)
+	}
+	return err
+}
+
+func (px *Proxy) admitAndWrite(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) (unsynced.Sync, error) {
 	c := px.coordinatorOf(ctx, "Determining replicas for mutation")
 	flying, err := px.admit(ctx, c, ms, cl, kind)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer flying.Add(-1)
 	return px.writeAdmitted(c, ms, kind, cl)
 }
 
 // writeAdmitted is a function of its own because Go makes deferred calls cheap only in functions with few return statements.
-func (px *Proxy) writeAdmitted(c *coordinator.Coordinator, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error {
+func (px *Proxy) writeAdmitted(c *coordinator.Coordinator, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) (last unsynced.Sync, _ error) {
 	if kind == cql.WriteBatch && px.opts.Cluster.HasPeers() && severalPartitions(ms) {
-		return c.WriteLogged(ms, cl)
+		return nil, c.WriteLogged(ms, cl)
 	}
 	for start := 0; start < len(ms); { // one iteration per keyspace
 		end := start + 1
@@ -180,32 +206,36 @@ func (px *Proxy) writeAdmitted(c *coordinator.Coordinator, ms []request.Mutation
 			end++
 		}
 		if !system.Stored(ms[start].Table) {
-			return cql.Unauthorizedf("%s keyspace is not user-modifiable.", ms[start].Table.Keyspace)
+			return nil, cql.Unauthorizedf("%s keyspace is not user-modifiable.", ms[start].Table.Keyspace)
 		}
 		p, err := px.opts.Cluster.Placement(ms[start].Table)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if start == 0 && end < len(ms) {
 			if err := c.SufficientForAll(ms[end:], cl); err != nil {
-				return err
+				return nil, err
 			}
 		}
+		var s unsynced.Sync
 		// A part of a counter batch may consist only of deletions. Such a part is sent as an ordinary write.
 		if part := ms[start:end]; slices.ContainsFunc(part, func(m request.Mutation) bool { return m.Counter }) {
-			err = c.WriteCounter(p, part, cl)
+			s, err = c.WriteCounter(p, part, cl)
 		} else {
-			err = c.Write(p, part, cl, kind)
+			s, err = c.WriteUnsynced(p, part, cl, kind)
 		}
 		if err != nil && start > 0 {
-			return c.PartlyApplied(err, cl, kind)
+			return nil, c.PartlyApplied(err, cl, kind)
 		}
 		if err != nil {
-			return err
+			return nil, err
+		}
+		if s != nil { // a later sync includes the earlier ones
+			last = s
 		}
 		start = end
 	}
-	return nil
+	return last, nil
 }
 
 // admit checks that a client's write may begin, and counts the write as running (see Coordinator.Admit). It refuses the write while this

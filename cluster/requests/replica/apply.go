@@ -7,6 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/request"
@@ -22,20 +23,38 @@ func (r *Replica) Stuck() *stuck.List { return r.stuck }
 // Check implements coordinator.Replica.
 func (r *Replica) Check(ms []request.Mutation) error { return r.engine.Check(ms) }
 
-// Apply applies a new write. It returns when the mutations are in the memtable and as durable as commitlog_sync requires.
-func (r *Replica) Apply(ms []request.Mutation) error { return durable(r.apply(ms)) }
-
-// ApplyDecided implements coordinator.Replica.
-func (r *Replica) ApplyDecided(kind stuck.Kind, ms []request.Mutation) error {
-	return durable(r.applyDecided(kind, ms))
+// Apply implements coordinator.Replica.
+func (r *Replica) Apply(ms []request.Mutation) (unsynced.Sync, error) {
+	commit, err := r.apply(ms)
+	return r.awaited(commit, ms), err
 }
 
-// This function returns err if the write has failed. Otherwise it waits until the write is as durable as commitlog_sync requires.
-func durable(commit storage.Commit, err error) error {
-	if err != nil {
-		return err
+// ApplyDecided implements coordinator.Replica.
+func (r *Replica) ApplyDecided(kind stuck.Kind, ms []request.Mutation) (unsynced.Sync, error) {
+	commit, err := r.applyDecided(kind, ms)
+	return r.awaited(commit, ms), err
+}
+
+// Tail implements coordinator.Replica.
+func (r *Replica) Tail(t *schema.Table) unsynced.Sync {
+	return r.awaited(r.engine.Tail(), []request.Mutation{{Table: t}})
+}
+
+// awaited returns the sync for which the acknowledgement of some mutations must wait, or nil. With commitlog_sync: periodic, a write gets
+// a Commit only to slow its writer down, and that applies to all tables.
+func (r *Replica) awaited(commit storage.Commit, ms []request.Mutation) unsynced.Sync {
+	if commit == (storage.Commit{}) {
+		return nil
 	}
-	return commit.Wait()
+	if r.opts.SyncsWrites && !slices.ContainsFunc(ms, func(m request.Mutation) bool { return r.isDurable(m.Table) }) {
+		return nil
+	}
+	return commit
+}
+
+// isDurable reports whether the writes to a table must survive a power cut. Traces need not, so that a traced read waits for no sync.
+func (r *Replica) isDurable(t *schema.Table) bool {
+	return t.Keyspace != "system_traces" && r.cluster.DurableWrites(t.Keyspace)
 }
 
 // apply puts the mutations of a new write into the memtable and the commit log. It does not wait for a sync.

@@ -29,6 +29,8 @@ type Cluster interface {
 	HasPeers() bool
 	// HasTransactions reports whether the cluster has ever had a transactional table.
 	HasTransactions() bool
+	// DurableWrites reports whether a keyspace has the option durable_writes.
+	DurableWrites(keyspace string) bool
 	// Owes reports whether this node has yet to deliver rows of a keyspace to their owners (see metadata.Debt).
 	Owes(keyspace string) bool
 	// Remade reports whether a table may have been dropped and created again since the given epoch.
@@ -65,6 +67,7 @@ type Options struct {
 func Assemble(self *ring.Node, engine *storage.Engine, times *clock.Clock, events *tableevents.Log, gaps *refill.Gaps,
 	cluster Cluster, env Env, net coordinator.Network, health coordinator.Health, hints coordinator.Hints, o Options,
 ) (*Replica, *coordinator.Coordinator) {
+	o.SyncsWrites = engine.SyncsWrites()
 	r := &Replica{
 		self: self, engine: engine, clock: times, events: events, gaps: gaps, cluster: cluster, env: env, opts: o,
 		stuck: stuck.New(env.Now, env.Log()), batches: cluster.Table(schema.TableID("system", "batches")),
@@ -86,6 +89,8 @@ func (s store) Purged(t *schema.Table) int64        { return s.r.events.PurgedAn
 func (s store) Lacks(rd *request.Read) bool         { return s.r.gaps.Touches(rd) }
 func (s store) Held(t *schema.Table) request.Held   { return storage.HeldBy(s.r.engine, t.ID) }
 func (s store) Slowed() bool                        { return s.r.engine.Behind() && s.r.cluster.HasPeers() }
+
+func (s store) AwaitsSync(t *schema.Table) bool { return s.r.opts.SyncsWrites && s.r.isDurable(t) }
 
 func (s store) TombstoneShare() int { return s.r.engine.TombstoneShare() }
 

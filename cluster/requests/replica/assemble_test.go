@@ -58,6 +58,7 @@ func (n *node) Table(id schema.UUID) *schema.Table      { return n.tableOf(id) }
 func (n *node) Placement(*schema.Table) *ring.Placement { return n.placement() }
 func (n *node) HasPeers() bool                          { return len(n.ring.nodes) > 1 }
 func (n *node) HasTransactions() bool                   { return n.ring.lists != nil }
+func (n *node) DurableWrites(string) bool               { return true }
 func (n *node) PeersSupport(*feature.Feature) bool      { return !n.ring.olderPeers }
 
 func (n *node) Fence() uint64 {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -17,7 +18,7 @@ const batchVersion = 1
 
 // KeepBatch keeps the mutations of a logged batch in system.batches, until DropBatch.
 func (r *Replica) KeepBatch(id schema.UUID, record []byte) error {
-	return r.Apply([]request.Mutation{r.batch(id, record)})
+	return unsynced.Wait(r.Apply([]request.Mutation{r.batch(id, record)}))
 }
 
 // This method returns the mutation that stores a batch in system.batches, stamped with the current time.
@@ -41,12 +42,13 @@ func (r *Replica) batchRow(k coordinator.KeptBatch) request.Mutation {
 	return b.Mutation()
 }
 
-// DropBatch forgets a batch.
+// DropBatch forgets a batch. It waits for no sync, because a batch that comes back after a power cut is only applied once more.
 func (r *Replica) DropBatch(id schema.UUID) error {
 	var b request.Builder
 	b.Reset(r.batches, id[:], r.token(id[:]))
 	b.DeletePartition(row.Deletion{Timestamp: r.clock.Count(), Local: r.clock.Trusted().Unix()})
-	return r.Apply([]request.Mutation{b.Borrow()})
+	_, err := r.apply([]request.Mutation{b.Borrow()})
+	return err
 }
 
 // Batches calls f for each batch that has been stored for longer than the given duration. A node that was started from an old copy of its

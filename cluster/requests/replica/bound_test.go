@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
@@ -208,7 +209,7 @@ func TestReadBetweenSteps(t *testing.T) {
 		b := builderOf(r.table, 1) // this row makes the voters disagree
 		b.Row([][]byte{intBytes(1)})
 		b.Cell(row.Cell{Column: 3, Value: intBytes(1), Timestamp: 1, Local: row.NoLocal})
-		n.must(n.replica.Apply([]request.Mutation{b.Mutation()}))
+		n.must(unsynced.Wait(n.replica.Apply([]request.Mutation{b.Mutation()})))
 		before := syncs.Load()
 		n.drawTicket(1, func(int, int64) {})
 		if r.run(100 * time.Millisecond); syncs.Load()-before < 2+3 {
@@ -231,7 +232,7 @@ func TestFinishKeepsLastCommit(t *testing.T) {
 				b.Row([][]byte{intBytes(ticket)})
 				b.Cell(row.Cell{Column: 3, Value: intBytes(ticket), Timestamp: ballot.Time, Local: row.NoLocal})
 				change := request.EncodeMutations(nil, []request.Mutation{b.Mutation()})
-				_, err := holder.replica.acceptor.step(verb, &paxos.Request{Table: r.table.ID, Key: intBytes(1), Ballot: ballot, Change: change}, true)
+				_, err := holder.replica.acceptor.step(verb, &paxos.Request{Table: r.table.ID, Key: intBytes(1), Ballot: ballot, Change: change}, ownSync)
 				n.must(err)
 			}
 			r.world.Partition(r.nodes[2].host)

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -44,7 +45,7 @@ func differingReplicas(t *testing.T, seed uint64) (got tally) {
 			for i, n := range r.nodes {
 				for _, table := range []*schema.Table{patchy, whole} {
 					b := builderOf(table, key)
-					if change(b); (table == whole || i != missed) && n.replica.Apply([]request.Mutation{b.Mutation()}) != nil {
+					if change(b); (table == whole || i != missed) && unsynced.Wait(n.replica.Apply([]request.Mutation{b.Mutation()})) != nil {
 						t.Fatal("a write has failed")
 					}
 				}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
 	"github.com/helenusdb/helenus/cluster/tables/tableevents"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -22,7 +23,7 @@ func TestCommitOfOlderPeer(t *testing.T) {
 		b.Row([][]byte{r.table.ID[:]})
 		b.Cell(row.Cell{Column: a.columns.committed, Value: uuidOf(paxos.Ballot{Time: n.host.Now().Add(ahead).UnixMicro()}), Timestamp: 3, Local: row.NoLocal})
 		b.Cell(row.Cell{Column: a.columns.update, Value: []byte{1}, Timestamp: 3, Local: row.NoLocal})
-		if err := n.replica.Apply([]request.Mutation{b.Mutation()}); err != nil {
+		if err := unsynced.Wait(n.replica.Apply([]request.Mutation{b.Mutation()})); err != nil {
 			t.Fatal(err)
 		}
 		if s, _, err := a.load(r.table.ID, intBytes(k)); err != nil || len(s.Update) > 0 != (ahead < 0) {

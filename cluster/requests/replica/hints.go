@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -161,7 +162,7 @@ func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 		return nil
 	}
 	if p := r.cluster.Placement(ms[0].Table); p == nil || ring.Has(p.Writers(ms[0].Token), r.self.ID) {
-		return r.ApplyDecided(stuck.Hint, ms)
+		return unsynced.Wait(r.ApplyDecided(stuck.Hint, ms))
 	}
 	// This node is no longer a replica of the partition. It stores the hint as a batch, which is replayed to the current replicas and
 	// expires when the hint would.
@@ -170,7 +171,7 @@ func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 	for _, m := range ms {
 		made = max(made, r.events.EmptiedAt(m.Table.ID)+1)
 	}
-	return r.ApplyDecided(stuck.Hint, []request.Mutation{r.batchRow(coordinator.KeptBatch{
+	return unsynced.Wait(r.ApplyDecided(stuck.Hint, []request.Mutation{r.batchRow(coordinator.KeptBatch{
 		ID: r.env.NewID(), Made: time.UnixMilli(made), At: time.UnixMilli(r.clock.Trusted().UnixMilli() - age), Record: request.EncodeMutations(nil, ms),
-	})})
+	})}))
 }

@@ -33,8 +33,10 @@ func (a *acceptor) seen(q *paxos.Request, before paxos.Ballot) *paxos.Seen {
 	return &paxos.Seen{Before: before, Answer: b}
 }
 
-// unsynced counts the accepted proposals that are not synced to the commit log yet. A serial read without a ballot must not rely on such a
+// unsyncedVotes counts the accepted proposals that are not synced to the commit log yet. A serial read without a ballot must not rely on such a
 // proposal, because a power cut could undo it. Several partitions share each counter.
-type unsynced [1024]atomic.Int32
+type unsyncedVotes [1024]atomic.Int32
 
-func (u *unsynced) of(key []byte) *atomic.Int32 { return &u[crc32.ChecksumIEEE(key)%uint32(len(u))] }
+func (u *unsyncedVotes) of(key []byte) *atomic.Int32 {
+	return &u[crc32.ChecksumIEEE(key)%uint32(len(u))]
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
@@ -77,7 +78,7 @@ func losses(t *testing.T, seed uint64) (got tally) {
 					continue
 				}
 			}
-			if err := n.replica.Apply([]request.Mutation{m}); err != nil {
+			if err := unsynced.Wait(n.replica.Apply([]request.Mutation{m})); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -33,7 +33,7 @@ type acceptor struct {
 	// This is the time of the last decision that Agree made without storing Paxos state. Before any such decision, it is the time of the
 	// node's start. The acceptor refuses all ballots up to this time.
 	alone    atomic.Int64
-	unsynced unsynced
+	unsynced unsyncedVotes
 	bound    *ballotBound
 	columns  struct{ promised, accepted, proposal, committed, update, commitMark schema.ColumnID }
 }
@@ -92,15 +92,27 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	}
 	if v == messaging.PaxosPropose && !q.Committed.IsZero() {
 		carried := &paxos.Request{Table: q.Table, Key: q.Key, Ballot: q.Committed, Change: q.Update, Electorate: paxos.Repeated}
-		if _, err := a.step(messaging.PaxosCommit, carried, false); err != nil { // it shares the sync of the proposal
+		if _, err := a.step(messaging.PaxosCommit, carried, noSync); err != nil { // it shares the sync of the proposal
 			return nil, err
 		}
 	}
-	return a.step(v, q, a.mustSync(v, q))
+	if a.mustSync(v, q) {
+		return a.step(v, q, ownSync)
+	}
+	return a.step(v, q, usualSync)
 }
 
-// step runs a step in which the acceptor may take part. If "synced" is true, the step survives a power cut.
-func (a *acceptor) step(v messaging.Verb, q *paxos.Request, synced bool) (*paxos.Reply, error) {
+// syncNeed says how durable a Paxos step must be before it is answered.
+type syncNeed uint8
+
+const (
+	noSync    syncNeed = iota
+	usualSync          // as durable as commitlog_sync requires of a write
+	ownSync            // synced in every mode of the commit log
+)
+
+// step runs a step in which the acceptor may take part.
+func (a *acceptor) step(v messaging.Verb, q *paxos.Request, need syncNeed) (*paxos.Reply, error) {
 	r := a.r
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
@@ -152,9 +164,9 @@ func (a *acceptor) step(v messaging.Verb, q *paxos.Request, synced bool) (*paxos
 		// The Paxos state is unchanged, because the acceptor has refused the step or already knows this commit or a newer one. The change
 		// of a commit is applied anyway, because the proposer counts the reply as an acknowledgement of the write.
 		if len(ms) > 0 && q.Electorate != paxos.Repeated {
-			err = r.ApplyDecided(stuck.Conditional, ms)
+			err = unsynced.Wait(r.ApplyDecided(stuck.Conditional, ms))
 		}
-		if err == nil && v == messaging.PaxosCommit && synced {
+		if err == nil && v == messaging.PaxosCommit && need == ownSync {
 			err = r.engine.Sync()
 		}
 		return limits.reply(false, s), err
@@ -164,17 +176,23 @@ func (a *acceptor) step(v messaging.Verb, q *paxos.Request, synced bool) (*paxos
 	if v == messaging.PaxosRead && err == nil {
 		reply.Seen = a.seen(q, before)
 		// The reply must not report an accepted proposal that a power cut could undo.
-		synced = synced && (!q.Carries || !a.bound.covers(q.Ballot) || a.unsynced.of(q.Key).Load() > 0)
+		if need == ownSync && q.Carries && a.bound.covers(q.Ballot) && a.unsynced.of(q.Key).Load() == 0 {
+			need = noSync
+		}
 	}
-	if v == messaging.PaxosPropose && err == nil && (synced || !commit.Done()) {
+	if v == messaging.PaxosPropose && err == nil && (need == ownSync || !commit.Done()) {
 		waiting := a.unsynced.of(q.Key)
 		waiting.Add(1)
 		defer waiting.Add(-1)
 	}
 	unlock()
-	if err == nil && synced && commit == (storage.Commit{}) {
+	switch {
+	case err != nil:
+	case need == ownSync:
 		err = a.bound.syncAndRaise(q.Ballot) // concurrent votes share one sync
-	} else if err == nil {
+	case need == usualSync && len(ms) > 0:
+		err = unsynced.Wait(r.awaited(commit, ms), nil)
+	case need == usualSync:
 		err = commit.Wait()
 	}
 	return reply, err
@@ -185,11 +203,11 @@ func (a *acceptor) step(v messaging.Verb, q *paxos.Request, synced bool) (*paxos
 // exception is a commit that a later round repeats, because that round is about to overwrite the accepted change.
 func (a *acceptor) mustSync(v messaging.Verb, q *paxos.Request) bool {
 	t := a.r.cluster.Table(q.Table)
-	if !a.r.opts.SyncConditionalWrites || t == nil || v == messaging.PaxosCommit && q.Electorate != paxos.Repeated {
+	if t == nil || v == messaging.PaxosCommit && q.Electorate != paxos.Repeated {
 		return false
 	}
 	p := a.r.cluster.Placement(t)
-	return p != nil && len(p.Writers(a.r.token(q.Key))) > 1
+	return a.r.opts.SyncsWrites || a.r.opts.SyncConditionalWrites && p != nil && len(p.Writers(a.r.token(q.Key))) > 1
 }
 
 // checkProposal returns an error if a proposal has a new change that the replica could not apply now. It never refuses an earlier change
@@ -244,7 +262,8 @@ func (r *Replica) Agree(t *schema.Table, key []byte, choose func() int64, decide
 	}
 	for old := a.alone.Load(); now > old && !a.alone.CompareAndSwap(old, now); old = a.alone.Load() {
 	}
-	return r.Apply(ms)
+	_, err = r.apply(ms)
+	return err
 }
 
 // This method decides a conditional write in one step. It stores the Paxos state, so that the rounds of other nodes are ordered with this
@@ -264,7 +283,7 @@ func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(b
 		}
 		s.Commit(s.Accepted, s.Proposal)
 		version++
-		if err := a.r.ApplyDecided(stuck.Conditional, append(open, a.save(t.ID, key, s, version, true))); err != nil {
+		if _, err := a.r.applyDecided(stuck.Conditional, append(open, a.save(t.ID, key, s, version, true))); err != nil {
 			return err
 		}
 	}
@@ -280,7 +299,8 @@ func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(b
 	}
 	s.Promised = b
 	s.Commit(b, request.EncodeMutations(nil, ms))
-	return a.r.ApplyDecided(stuck.Conditional, append(ms, a.save(t.ID, key, s, version+1, true)))
+	_, err = a.r.applyDecided(stuck.Conditional, append(ms, a.save(t.ID, key, s, version+1, true)))
+	return err
 }
 
 // This method reports whether the proposer and this replica agree on the partition's voters. Source:

@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/cdc"
@@ -239,7 +240,7 @@ func (d *desk) failWrites(keyspace string) {
 // fillChanges makes the first change of each node use up its space for change data capture, if that is small.
 func (d *desk) fillChanges() {
 	d.each(func(n *node) {
-		if err := errors.Join(n.replica.Apply([]request.Mutation{d.mutation(9, cells{"x": 8 << 10}, 1)}), n.engine.Changes().Flush()); err != nil {
+		if err := errors.Join(unsynced.Wait(n.replica.Apply([]request.Mutation{d.mutation(9, cells{"x": 8 << 10}, 1)})), n.engine.Changes().Flush()); err != nil {
 			d.t.Fatal(err)
 		}
 	})
@@ -250,7 +251,7 @@ func (d *desk) fillDisks() {
 	d.each(func(n *node) {
 		n.host.FS().SetCapacity(1)
 		for length := deskMutation / 2; length > 0; {
-			if n.replica.Apply([]request.Mutation{d.mutation(9, cells{"x": length - 1}, 1)}) != nil {
+			if unsynced.Wait(n.replica.Apply([]request.Mutation{d.mutation(9, cells{"x": length - 1}, 1)})) != nil {
 				length /= 2
 			}
 		}
@@ -307,7 +308,7 @@ var refusals = map[string]refusal{
 	"its row is too long for a view already": {
 		before: func(d *desk) {
 			d.each(func(n *node) {
-				if err := n.replica.ApplyDecided(stuck.Hint, []request.Mutation{d.mutation(1, cells{"v": 70000, "w": 70000}, 1)}); err != nil {
+				if err := unsynced.Wait(n.replica.ApplyDecided(stuck.Hint, []request.Mutation{d.mutation(1, cells{"v": 70000, "w": 70000}, 1)})); err != nil {
 					d.t.Fatal(err)
 				}
 			})

@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/reading"
@@ -109,13 +110,10 @@ func reasoned(err error) error {
 
 // Lead makes this node the leader of a counter write. It turns the increments into counter contexts of this node, applies the contexts,
 // and returns them for the other replicas.
-func (r *Replica) Lead(ms []request.Mutation) ([]request.Mutation, error) {
+func (r *Replica) Lead(ms []request.Mutation) ([]request.Mutation, unsynced.Sync, error) {
 	if slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Counter && r.gaps.HasKey(m.Table, m.Key) }) {
-		return nil, coordinator.ErrLacking
+		return nil, nil, coordinator.ErrLacking
 	}
 	led, commit, err := r.engine.ApplyCounter(ms, r.clock.Count())
-	if err != nil {
-		return nil, err
-	}
-	return led, commit.Wait()
+	return led, r.awaited(commit, ms), err
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -96,7 +97,7 @@ func TestStoredWritesAfterPurge(t *testing.T) {
 			deletion.DeletePartition(row.Deletion{Timestamp: a.clock.Timestamp(), Local: a.Now().Unix()})
 			m := deletion.Mutation()
 			for _, n := range r.nodes {
-				n.must(n.replica.Apply([]request.Mutation{m}))
+				n.must(unsynced.Wait(n.replica.Apply([]request.Mutation{m})))
 				n.crash()
 			}
 			r.world.Run(wait)

@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -155,34 +155,28 @@ func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 				return
 			}
 			if r.engine.Pressed() || r.engine.HasViews() || q.Note != nil || r.engine.Notices().ReadsFirst(ms) {
-				p.Spawn(func() { reply(nil, cmp.Or(r.write(q, ms, kind), r.current(q))) })
-				return
+				p.Spawn(func() { r.write(q, ms, kind, reply) })
+			} else {
+				r.write(q, ms, kind, reply)
 			}
-			commit, err := r.begin(ms, kind)
-			if err = cmp.Or(err, r.current(q)); err != nil || commit.Done() {
-				reply(nil, err)
-				return
-			}
-			p.Spawn(func() { reply(nil, commit.Wait()) })
 		})
 	}
 }
 
-// begin puts mutations that a peer sent into the memtable and the commit log. It does not wait for a sync.
-func (r *Replica) begin(ms []request.Mutation, kind stuck.Kind) (commit storage.Commit, err error) {
+// write applies mutations that a peer sent. It replies after their sync, but does not wait for it.
+func (r *Replica) write(q *messaging.Request, ms []request.Mutation, kind stuck.Kind, reply func([]byte, error)) {
+	var s unsynced.Sync
+	var err error
 	if kind = kindOf(ms, kind); kind == "" {
-		commit, err = r.apply(ms)
+		s, err = r.noting(q).Apply(ms)
 	} else {
-		commit, err = r.applyDecided(kind, ms)
+		s, err = r.noting(q).ApplyDecided(kind, ms)
 	}
-	return commit, reasoned(err)
-}
-
-func (r *Replica) write(q *messaging.Request, ms []request.Mutation, kind stuck.Kind) error {
-	if kind = kindOf(ms, kind); kind != "" {
-		return reasoned(r.noting(q).ApplyDecided(kind, ms))
+	if err = cmp.Or(reasoned(err), r.current(q)); err != nil || s == nil {
+		reply(nil, err)
+		return
 	}
-	return reasoned(r.noting(q).Apply(ms))
+	s.Then(func(err error) { reply(nil, err) })
 }
 
 // kindOf returns the stuck.Kind of a peer's write. The kind decides how the write is applied and how a failure is reported. Normally the

@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
@@ -97,7 +98,7 @@ func (f farRing) rowOf(t *schema.Table, k, value int, at int64) request.Mutation
 // put stores a mutation on its first replicas.
 func (f farRing) put(m request.Mutation, replicas int) {
 	for _, x := range f.placement.Replicas(m.Token)[:replicas] {
-		if err := f.nodes[x.ID[0]-1].replica.Apply([]request.Mutation{m}); err != nil {
+		if err := unsynced.Wait(f.nodes[x.ID[0]-1].replica.Apply([]request.Mutation{m})); err != nil {
 			f.t.Fatal(err)
 		}
 	}
@@ -227,7 +228,7 @@ func (f farRing) statements() []statement {
 			f.selects(request.Read{Table: t, Nearest: &request.Nearest{Column: t.ByID[vectorColumn], Query: vectorOf(500), Limit: 10}}, cql.One, 10, 11*len(f.nodes))},
 		{"IN of 100 keys", selects, cost{1, 1, 0}, f.selects(request.Read{Table: t, Keys: keysOf(hundred...), RowLimit: page}, cql.Quorum, 100, 100)},
 		{"write", modifies, cost{1, 1, 3}, f.succeeds(func() error { return c.Write(f.placement, one, cql.Quorum, cql.WriteSimple) })},
-		{"counter", modifies, cost{2, 1, 3}, f.succeeds(func() error { return c.WriteCounter(f.placement, increment, cql.Quorum) })},
+		{"counter", modifies, cost{2, 1, 3}, f.succeeds(func() error { return unsynced.Wait(c.WriteCounter(f.placement, increment, cql.Quorum)) })},
 		{"unlogged batch", "BatchPlan", cost{1, 2, 6}, f.succeeds(func() error { return c.Write(f.placement, two, cql.Quorum, cql.WriteUnloggedBatch) })},
 		{"logged batch", "BatchPlan", cost{2, 4, 8}, f.succeeds(func() error { return c.WriteLogged(two, cql.Quorum) })},
 		{"condition holds", modifies, cost{3, 3, 3}, f.sets(1, true, cql.Quorum)},

@@ -133,7 +133,7 @@ func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) (
 			r.sendViewUpdates(n, records[i][0].Table.ID, record, func(err error) {
 				if err != nil && complete {
 					// If this fails too, a repair of the view removes the row.
-					_ = r.Apply([]request.Mutation{r.batchRow(coordinator.KeptBatch{ID: r.env.NewID(), Made: made, At: at, Record: record})})
+					_, _ = r.apply([]request.Mutation{r.batchRow(coordinator.KeptBatch{ID: r.env.NewID(), Made: made, At: at, Record: record})})
 				}
 			})
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -134,7 +135,7 @@ func changeRareRow(t *testing.T, crash bool, cutOff time.Duration) {
 			b.Row([][]byte{intBytes(0)})
 			b.Cell(row.Cell{Column: 3, Value: intBytes(v), Timestamp: int64(v), Local: row.NoLocal})
 			for _, n := range nodes {
-				if err := n.replica.Apply([]request.Mutation{b.Mutation()}); err != nil {
+				if err := unsynced.Wait(n.replica.Apply([]request.Mutation{b.Mutation()})); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -22,7 +22,13 @@ func (r *Replica) Voter() *transaction.Voter { return r.voter }
 // newVoter returns the transaction voter of a replica.
 func newVoter(r *Replica) *transaction.Voter {
 	return transaction.NewVoter(transaction.Options{
-		Self: r.self.ID, DC: r.self.DC, Engine: r.engine, Replica: r, Gaps: r.gaps, Stuck: r.stuck, Refusal: r.refusal, ApplyNew: r.apply,
+		Self: r.self.ID, DC: r.self.DC, Engine: r.engine, Replica: r, Gaps: r.gaps, Stuck: r.stuck, Refusal: r.refusal,
+		ApplyNew: func(ms []request.Mutation) (commit storage.Commit, err error) {
+			if commit, err = r.apply(ms); r.awaited(commit, ms) == nil {
+				return storage.Commit{}, err
+			}
+			return commit, err
+		},
 		Apply: func(ms []request.Mutation) (storage.Commit, error) { return r.applyDecided(stuck.Transaction, ms) },
 		Clock: r.env, Spawn: r.env.Spawn, Land: r.env.Land, Keep: r.opts.KeepVotes,
 		Micros: r.clock.Timestamp, Count: r.clock.Count, Now: r.clock.Trusted, Token: r.token, TruncatedAt: r.events.EmptiedAt,

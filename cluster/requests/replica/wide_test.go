@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/storage/reading"
@@ -54,7 +55,7 @@ func builderOf(t *schema.Table, k int) *request.Builder {
 
 func (f farRing) on(m request.Mutation, nodes ...int) {
 	for _, i := range nodes {
-		if err := f.nodes[i].replica.Apply([]request.Mutation{m}); err != nil {
+		if err := unsynced.Wait(f.nodes[i].replica.Apply([]request.Mutation{m})); err != nil {
 			f.t.Fatal(err)
 		}
 	}
@@ -92,7 +93,7 @@ func TestSearchOfDeletedCounters(t *testing.T) {
 			b := builderOf(tb, 1)
 			b.Row([][]byte{intBytes(c)})
 			b.CounterDelta(3, 1, at)
-			led, err := f.nodes[1].replica.Lead([]request.Mutation{b.Mutation()})
+			led, _, err := f.nodes[1].replica.Lead([]request.Mutation{b.Mutation()})
 			if err != nil {
 				t.Fatal(err)
 			}

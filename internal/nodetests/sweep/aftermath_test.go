@@ -63,6 +63,8 @@ type aftermath struct {
 	// members has the machines that are in the ring, or are about to enter it. copies is the replication factor.
 	members []*machine
 	copies  int
+	// periodic says that the machines acknowledge writes before their sync. Otherwise they have the default.
+	periodic bool
 	// index is the statement that indexes the table ks.t, or is empty.
 	index string
 	// victim is the machine that the fault was meant for. struck says that the fault came before the operation's end.
@@ -84,7 +86,9 @@ func playArrival(t *testing.T, seed uint64, x *arrival, f fault, steps int) *aft
 		rig: newRig(t, 0), rand: harness.Rand(seed), arrival: x, fault: f, steps: steps,
 		rows: map[int]int64{}, counters: map[int]int64{}, store: &memoryStore{},
 	}
-	a.note("seed %d: %s", seed, x.counter(f))
+	// With periodic syncs, a power cut may rightly lose a hint that was delivered.
+	a.periodic = !x.hinted && a.chance(2)
+	a.note("seed %d: %s, periodic syncs: %t", seed, x.counter(f), a.periodic)
 	t.Cleanup(func() {
 		for _, m := range a.members {
 			m.halt()
@@ -114,8 +118,8 @@ func (a *aftermath) newMember() *machine {
 	cfg := config.Default()
 	cfg.ListenAddress, cfg.NumTokens, cfg.Console, cfg.CommitlogSegmentBytes = fmt.Sprint("127.0.1.", len(a.nodes)+1), 4, false, 128<<10
 	cfg.Internode.AutoRepair, cfg.Tuning[tuning.HintedHandoff] = false, tuning.Bit(a.arrival.hinted)
-	if a.arrival.hinted { // otherwise a power cut may rightly lose a hint that was delivered
-		cfg.CommitlogSync = "batch"
+	if a.periodic {
+		cfg.CommitlogSync = "periodic"
 	}
 	m := &machine{node: &node{rig: a.rig, cfg: cfg, disk: vfs.NewMem(), cutsClients: true}, name: fmt.Sprint("n", len(a.nodes)+1)}
 	a.members, a.nodes = append(a.members, m), append(a.nodes, m.node)

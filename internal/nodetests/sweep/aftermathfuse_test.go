@@ -145,8 +145,9 @@ func (a *aftermath) interrupt(receivers []*machine, operation func(context.Conte
 }
 
 // leaveUnsyncedCounts waits until all writes are synced. If the other replicas can make up for a power cut, it then adds increments.
+// With the default of commitlog_sync, the acknowledged writes are synced already.
 func (a *aftermath) leaveUnsyncedCounts() {
-	if a.fault == byPowerCut {
+	if a.fault == byPowerCut && a.periodic {
 		time.Sleep(a.members[0].cfg.CommitlogSyncPeriod + time.Second)
 	}
 	if !a.arrival.fragile && min(a.copies, len(a.running())) > 1 {

@@ -20,7 +20,6 @@ import (
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/wake"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/stall"
 )
 
@@ -40,9 +39,7 @@ type Options struct {
 	// FollowRefusal is told at each tick whether the node refuses every request. It must not block.
 	FollowRefusal func(refusing bool)
 
-	// These values come from node.Options, which describes them.
-	Log     *slog.Logger
-	LogSync storage.SyncMode
+	Log *slog.Logger
 }
 
 // New returns a Service. Start runs its monitor.
@@ -133,8 +130,6 @@ func (h *Service) awaitTick() (rested time.Duration) {
 func (h *Service) observe(rested time.Duration) *health.Observation {
 	o := &health.Observation{Disk: h.opts.Stalls.Status(), Rested: rested, Failed: h.failed.Swap(false), Servable: h.servable.Swap(false)}
 	o.Timeout = min(h.opts.Coordinator.Timeouts().Read, h.opts.Coordinator.Timeouts().Write)
-	// Only in periodic mode does every answer wait for the writes of the commit log.
-	o.Disk.LogWriteStopped = o.Disk.LogWriteStopped && h.opts.LogSync == storage.SyncPeriodic
 	o.HearsLeader, o.Successors = h.opts.Meta.Leadership()
 	// The list begins behind this node, so that the nodes of a large cluster do not all choose the same witnesses.
 	nodes := h.opts.Cluster.Nodes()
