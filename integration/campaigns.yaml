@@ -592,6 +592,13 @@ benchmarks:
       mv ../bin/memory.txt ../bin/disk.txt bench/results
       $GO run ./bench/chart
 
+  - name: durable
+    shows: Writes that are synced before their answer run beside periodic syncs and Cassandra's default, also on a slow disk.
+    needs: Linux, strace, Java and Maven
+    takes: minutes
+    make: build
+    run: $GO -C integration run ./bench -durable -seconds 3 $BENCHFLAGS "$HELENUS_BIN"
+
   - name: paired
     shows: This version runs beside 0.3.0 in paired rounds, on one node and on three.
     needs: git

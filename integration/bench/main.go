@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -shapes, -scans, -index, -sizes, -dense, -upkeep, -far, -transfers, -burst, -feed, -tombstones, -cores, -serial, -paired, -rewrites and -instructions select the other measurements of README.md.
+// -shapes, -scans, -index, -sizes, -dense, -upkeep, -far, -transfers, -burst, -feed, -tombstones, -cores, -serial, -durable, -paired, -rewrites and -instructions select the other measurements of README.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -63,6 +63,7 @@ var (
 	encrypt = flag.Bool("encrypt", false, "encrypt the files of Helenus at rest; -before with the same program then shows what that costs")
 	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans, -far, -neighbours, -upkeep or -ring; with -index or -dense it replaces Cassandra")
 
+	durable    = flag.Bool("durable", false, "compare the default of commitlog_sync with periodic and with Cassandra; -only chooses among node, ring, syncs and chores")
 	counted    = flag.Bool("instructions", false, "count the instructions of requests with valgrind, and hold them to their budget")
 	paired     = flag.String("paired", "", "earlier builds, with commas between, to compare with in paired rounds on one node, or with -ring on three")
 	rewrites   = flag.String("rewrites", "", "measure compactions, flushes, cleanups, streams and repairs beside this earlier program")
@@ -110,7 +111,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*counted || *scans || *shaped || *indexes || *cores || *serial || *sizes+*paired+*rewrites+*guide != "" || *dense > 0 || *upkeep > 0 || *neighbours+*tombstones+*feedRate+*burst+*grow+*far+*bank > 0) {
+	if *report != "" && (*counted || *durable || *scans || *shaped || *indexes || *cores || *serial || *sizes+*paired+*rewrites+*guide != "" || *dense > 0 || *upkeep > 0 || *neighbours+*tombstones+*feedRate+*burst+*grow+*far+*bank > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -144,6 +145,8 @@ func run(bin string) error {
 		return runGrow(bin)
 	}
 	switch {
+	case *durable:
+		return runDurable(bin, dir)
 	case *paired != "":
 		return runPaired(bin, dir)
 	case *rewrites != "":
