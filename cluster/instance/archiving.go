@@ -59,28 +59,32 @@ func rewinder(ctx context.Context, cfg *config.Config) node.Rewinder {
 	if len(a.RestoreDirs) == 0 {
 		return nil
 	}
-	return archiveRewinder{a, func(e *storage.Engine, events archive.Events) error {
-		return e.Rewind(ctx, archive.Point{Until: a.Until, Time: a.Time()}, events, archivedFiles(ctx, a, filepath.Join(cfg.DataDir, fetchedDir)))
-	}}
+	return archiveRewinder{ctx, a, archivedFiles(ctx, a, filepath.Join(cfg.DataDir, fetchedDir))}
 }
 
 // archiveRewinder implements node.Rewinder by the settings in commitlog_archiving.properties.
 type archiveRewinder struct {
+	ctx      context.Context //nolint:containedctx // it is that of the node's start
 	settings *config.Archiving
-	rewind   func(*storage.Engine, archive.Events) error
+	segments iter.Seq2[string, error]
 }
 
 func (r archiveRewinder) Rewind(e *storage.Engine, events archive.Events) error {
-	return r.rewind(e, events)
+	return e.Rewind(r.ctx, archive.Point{Until: r.settings.Until, Time: r.settings.Time()}, events, r.segments)
 }
 
-// CheckSnapshot refuses a snapshot from after the point in time, because a restore cannot take writes out of it.
-func (r archiveRewinder) CheckSnapshot(taken time.Time) error {
-	if r.settings.DespiteGaps || taken.UnixMicro() <= r.settings.Time() {
-		return nil
+// CheckSnapshot refuses a snapshot from which the archive does not lead to the point in time.
+func (r archiveRewinder) CheckSnapshot(fsys vfs.FS, snapshot *archive.Position) error {
+	switch taken := time.UnixMicro(snapshot.Time).UTC().Format(time.RFC3339Nano); {
+	case r.settings.DespiteGaps:
+	case snapshot.Time > r.settings.Time():
+		return fmt.Errorf("the snapshot was taken at %s, after restore_point_in_time, so it may have later writes. Put back an older snapshot, "+
+			"or choose a later time. To keep the later writes, set restore_despite_gaps=true. Nothing was changed", taken)
+	case archive.BeginsLate(fsys, snapshot, r.segments):
+		return fmt.Errorf("the archive lacks the writes that follow the snapshot of %s. Put back a later snapshot, or the older segments. "+
+			"If those writes may be lost, set restore_despite_gaps=true. Nothing was changed", taken)
 	}
-	return fmt.Errorf("the snapshot was taken at %s, after restore_point_in_time, so it may have later writes. Put back an older snapshot, "+
-		"or choose a later time. To keep the later writes, set restore_despite_gaps=true. Nothing was changed", taken.UTC().Format(time.RFC3339Nano))
+	return nil
 }
 
 // fetchedDir is the folder, in the data folder, into which restore_command copies a segment.

@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"path"
-	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
@@ -122,8 +121,8 @@ func (r *nodeRestore) replaces() bool { return r.node != nil || r.anew }
 
 // Rewinder begins a restore to a point in time.
 type Rewinder interface {
-	// CheckSnapshot may refuse the snapshot of a whole node by its time. The node has changed nothing yet, so each start asks again.
-	CheckSnapshot(taken time.Time) error
+	// CheckSnapshot may refuse the snapshot of a whole node by its position. The node has changed nothing yet, so each start asks again.
+	CheckSnapshot(vfs.FS, *archive.Position) error
 	// Rewind is called once the engine has opened, before anything else reads its rows.
 	Rewind(*storage.Engine, archive.Events) error
 }
@@ -133,7 +132,7 @@ func (r *nodeRestore) checkTime(by Rewinder) error {
 	if r == nil || by == nil || r.node == nil || r.node.Position == nil {
 		return nil
 	}
-	return by.CheckSnapshot(time.UnixMicro(r.node.Position.Time))
+	return by.CheckSnapshot(r.fs, r.node.Position)
 }
 
 // putBack installs the snapshot's metadata in the data folder, which the caller has locked. The SSTables that carried the metadata are

@@ -104,7 +104,8 @@ func TestPointInTimeNeedsSchemaAndOlderSnapshot(t *testing.T) {
 	now := func() string {
 		return "restore_directories=" + archive + "\nrestore_point_in_time=" + time.Now().UTC().Format("2006:01:02 15:04:05.000000") + "\n"
 	}
-	n := start(t, node("archive_command=/bin/cp %path "+archive+"/%name\n"))
+	archiving := "archive_command=/bin/cp %path " + archive + "/%name\n"
+	n := start(t, node(archiving))
 	r := dialRaw(t, n.addr)
 	queries := func(statements ...string) {
 		for _, text := range statements {
@@ -126,6 +127,10 @@ func TestPointInTimeNeedsSchemaAndOlderSnapshot(t *testing.T) {
 	changes := []string{"ALTER TABLE b.old ADD v int", "CREATE TABLE b.new (k int, c int, PRIMARY KEY (k, c)) WITH ID = " + id}
 	queries(changes[0], changes[1], "INSERT INTO b.old (k, v) VALUES (2, 2)", "INSERT INTO b.new (k, c) VALUES (3, 3)")
 	changed := now()
+	n.stop(t)
+	firstRun, _ := filepath.Glob(archive + "/*")
+	n = start(t, node(archiving))
+	dialRaw(t, n.addr).query("INSERT INTO b.old (k) VALUES (4)")
 	n.stop(t)
 
 	putBack := func() { must(t, errors.Join(os.RemoveAll(data), os.CopyFS(data, os.DirFS(saved)))) }
@@ -162,4 +167,10 @@ func TestPointInTimeNeedsSchemaAndOlderSnapshot(t *testing.T) {
 	n.stop(t)
 	serves(changed, "SELECT c FROM b.new", "00000003")
 	serves(changed, "SELECT v FROM b.old WHERE k = 2", "00000002")
+
+	putBack()
+	for _, name := range firstRun {
+		must(t, os.Remove(name))
+	}
+	refuses(now(), "lacks the writes that follow the snapshot")
 }

@@ -31,7 +31,7 @@ import (
 const (
 	skipUnsupportedHelp = "leave out what Helenus does not have: functions outside of its subset of Java, triggers, custom indexes, SSTables that it cannot place"
 	noRolesHelp         = "leave out roles and permissions"
-	partialHelp         = "go on although some ranges have no replica among the folders"
+	partialHelp         = "go on although the folders lack all replicas of some rows"
 )
 
 // importCommand imports a Cassandra node's data into the folder of a stopped node.

@@ -74,3 +74,24 @@ func TestImportReadOnly(t *testing.T) {
 		t.Errorf("the source was\n%s\nand is\n%s", before, after)
 	}
 }
+
+// TestImportOfSnapshot imports a snapshot that lacks the roles, and one that lacks a table.
+func TestImportOfSnapshot(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	source := t.TempDir()
+	unpack(t, east, source)
+	for tag, pattern := range map[string]string{"app": "/data/app/t-*", "other": "/data/system_auth/roles-*"} {
+		folders, _ := filepath.Glob(source + pattern)
+		copied := t.TempDir()
+		must(t, os.CopyFS(copied, os.DirFS(folders[0])))
+		must(t, os.CopyFS(folders[0]+"/snapshots/"+tag, os.DirFS(copied)))
+	}
+	args := func(flags string) []string {
+		return slices.Concat([]string{"import", "--dc", "east", "--data-dir", t.TempDir(), source + "/data"}, strings.Fields(flags))
+	}
+	fails(t, "lacks the roles", args("--snapshot app --roles")...)
+	fails(t, "lacks app.t", args("--snapshot other --roles")...)
+	mustMatch(t, succeed(t, args("--snapshot app")...), "app.t: 1 sstables")
+	succeed(t, args("--snapshot other --roles --partial")...)
+}

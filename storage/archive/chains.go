@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"iter"
 	"log/slog"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // chain describes the segments that an archive has of one commit log.
@@ -55,11 +57,11 @@ func (all chains) continues(s commitlog.ArchivedSegment) bool {
 }
 
 // warnOfEnds reports each end of a chain beyond which a restore may need writes. That is no error, because only the operator knows when
-// the snapshot was taken, and when the node has stopped.
-func (all chains) warnOfEnds(log *slog.Logger, until int64) {
+// the node has stopped, and when a snapshot without a Position was taken. The parameter "snapshot" may be nil.
+func (all chains) warnOfEnds(log *slog.Logger, until int64, snapshot *Position) {
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		c := all[id]
-		if c.first.First > 1 && !all.continues(c.first) {
+		if c.first.First > 1 && !all.continues(c.first) && (snapshot == nil || !snapshot.reaches(c.first)) {
 			log.Warn("The archive lacks the beginning of a commit log. Writes are missing if the snapshot is older than the first segment",
 				slog.Time("first_segment", time.UnixMicro(c.first.Created).UTC()))
 		}
@@ -72,6 +74,27 @@ func (all chains) warnOfEnds(log *slog.Logger, until int64) {
 
 // forgetUnnamed ends the chain of the segments that older versions have written.
 func (all chains) forgetUnnamed(log *slog.Logger, until int64) {
-	chains{0: all[0]}.warnOfEnds(log, until)
+	chains{0: all[0]}.warnOfEnds(log, until, nil)
 	delete(all, 0)
+}
+
+// reaches reports whether a segment is of the snapshot's log, and no record lies between the snapshot and the segment.
+func (p *Position) reaches(s commitlog.ArchivedSegment) bool {
+	return s.Log == p.Log && s.First <= p.Sequence+1
+}
+
+// BeginsLate reports whether the archive's segments of a snapshot's log all begin later than the snapshot ends. The writes in between are
+// then in neither. It leaves it to Restore to report segments that cannot be read.
+func BeginsLate(fsys vfs.FS, snapshot *Position, segments iter.Seq2[string, error]) (late bool) {
+	for name, err := range segments {
+		var s commitlog.ArchivedSegment
+		if err == nil {
+			s, err = commitlog.ReadSegment(fsys, name, func(commitlog.Record) error { return nil })
+		}
+		if err != nil || snapshot.reaches(s) {
+			return false
+		}
+		late = late || s.Log == snapshot.Log
+	}
+	return late
 }

@@ -117,7 +117,7 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 	if err := r.checkSchema(unfit); err != nil {
 		return err
 	}
-	logs.warnOfEnds(r.to.Log, r.goal.Until)
+	logs.warnOfEnds(r.to.Log, r.goal.Until, r.to.Snapshot)
 	return nil
 }
 

@@ -14,9 +14,38 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// CheckCoverage compares the folders with the ring that they describe. It returns an error if some range of one of the keyspaces has no
-// replica among the folders, unless "partial" accepts that. The warnings say which other acknowledged writes the folders may lack.
+// CheckCoverage returns an error if the folders lack a whole table or range of one of the keyspaces, unless "partial" accepts that. The
+// warnings say which other acknowledged writes the folders may lack.
 func (c *Cluster) CheckCoverage(keyspaces []string, partial bool) (warnings []string, err error) {
+	if lacked := c.outsideSnapshot(keyspaces); len(lacked) > 0 && !partial {
+		return nil, fmt.Errorf("the snapshot %s lacks %s. Take a snapshot of all keyspaces, or give helenus migrate --keyspace. "+
+			"To go on without those rows, give --partial", c.snapshot, strings.Join(lacked, ", "))
+	}
+	return c.checkRanges(keyspaces, partial)
+}
+
+// outsideSnapshot returns the tables of some keyspaces of which no node has the snapshot. Even an empty table has a folder for it.
+func (c *Cluster) outsideSnapshot(keyspaces []string) (lacked []string) {
+	if c.snapshot == "" {
+		return nil
+	}
+	has := map[schema.UUID]bool{}
+	for _, f := range c.Tables {
+		has[f.ID] = true
+	}
+	if slices.Contains(keyspaces, AuthKeyspace) && !has[schema.TableID(AuthKeyspace, "roles")] {
+		lacked = append(lacked, "the roles")
+	}
+	for _, change := range c.Changes {
+		if put, ok := change.(*schema.PutTable); ok && slices.Contains(keyspaces, put.Table.Keyspace) && !has[put.Table.ID] {
+			lacked = append(lacked, put.Table.Keyspace+"."+put.Table.Name)
+		}
+	}
+	return lacked
+}
+
+// checkRanges compares the folders with the ring that they describe.
+func (c *Cluster) checkRanges(keyspaces []string, partial bool) (warnings []string, err error) {
 	missing := c.Missing()
 	nodes := slices.Clone(missing)
 	for _, n := range c.Nodes {

@@ -36,6 +36,8 @@ type Node struct {
 type Cluster struct {
 	*Data
 	Nodes []*Node
+	// snapshot is Options.Snapshot.
+	snapshot string
 }
 
 // ReadCluster inspects the data directories of each node of a Cassandra cluster without changing them. The schema
@@ -72,7 +74,7 @@ func (c *Cluster) inspect(ctx context.Context, fsys vfs.FS, dirs [][]string, o O
 	if err := c.readSchema(ctx, fsys, slices.Concat(dirs...)); err != nil {
 		return err
 	}
-	c.Tables = nil
+	c.Tables, c.snapshot = nil, o.Snapshot
 	for i, n := range c.Nodes {
 		if err := c.account(fsys, dirs[i], n.Folders, o.Snapshot); err != nil {
 			return err

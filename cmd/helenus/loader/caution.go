@@ -2,6 +2,7 @@ package loader
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"regexp"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // caution keeps the load of an old data folder from undoing what has happened in the cluster since. Timestamps protect most newer data,
@@ -38,6 +40,21 @@ func checkTimestamps(s *session, table string) error {
 	if err == nil && len(res.Rows) > 0 && transactional.Match(bytes.Join(res.Rows[0], nil)) {
 		return fmt.Errorf("transactions choose their own timestamps, so old rows would overwrite newer ones. Run ALTER TABLE %s WITH "+
 			"transactional_mode = 'off', load again, and set the mode back", table)
+	}
+	return err
+}
+
+// checkDrops returns an error if the cluster's table would hide the values of a column, because that was dropped and added again since the
+// SSTables were saved.
+func checkDrops(s *session, readers []*sstable.Reader, o *Options) error {
+	local := session{conn: s.conn, level: cql.One, prepared: s.prepared}
+	res, err := local.execute("SELECT column_name, dropped_time FROM system_schema.dropped_columns WHERE keyspace_name = ? AND table_name = ?",
+		[][]byte{[]byte(o.Keyspace), []byte(o.Table)}, row.NoTimestamp)
+	for _, r := range res.Rows {
+		if len(r) == 2 && len(r[1]) == 8 && sstable.HiddenByDrop(readers, string(r[0]), int64(binary.BigEndian.Uint64(r[1]))*1000+999) {
+			return fmt.Errorf("the column %s was dropped after these SSTables were written, which would hide its loaded values. To get them, load "+
+				"into a new table with --target-table. To go without them, give --skip-missing-columns", r[0])
+		}
 	}
 	return err
 }

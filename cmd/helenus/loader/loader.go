@@ -85,6 +85,9 @@ func (in *input) load(ctx context.Context, o Options) (Counts, error) {
 	if err == nil {
 		err = checkTimestamps(sessions[0], to.name)
 	}
+	if err == nil && !o.SkipMissing {
+		err = checkDrops(sessions[0], readers, &o)
+	}
 	if err != nil {
 		return Counts{}, err
 	}

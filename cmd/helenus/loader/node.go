@@ -119,6 +119,16 @@ func (l *nodeLoad) omit(format string, args ...any) {
 	fmt.Fprintf(l.Out, "Left out: "+format+"\n", args...)
 }
 
+// lack reports data for which the cluster has no table or no column. The node's own cluster has dropped those, so they are left out on
+// purpose. Another cluster may never have had them.
+func (l *nodeLoad) lack(format string, args ...any) {
+	if l.related || l.Force {
+		l.omit(format, args...)
+	} else {
+		l.fail(fmt.Errorf("left out "+format, args...))
+	}
+}
+
 // fail reports data that could not be loaded.
 func (l *nodeLoad) fail(err error) {
 	l.failures++
@@ -132,7 +142,7 @@ func (l *nodeLoad) fail(err error) {
 func (l *nodeLoad) admits(t *schema.Table) bool {
 	switch id, exists := l.target.tables[nameOf(t)]; {
 	case !exists:
-		l.omit("%s, because the cluster has no such table. To load it, create it and add --only %[1]s --force", nameOf(t))
+		l.lack("%s, because the cluster has no such table. To load it, create it and add --only %[1]s --force", nameOf(t))
 	case l.Force:
 		return true
 	case l.related && id != t.ID:
@@ -170,7 +180,7 @@ func (l *nodeLoad) loadTable(ctx context.Context, t *schema.Table) {
 	}
 	care := &caution{forced: l.Force, truncated: l.target.truncated[l.target.tables[name]]}
 	in.caution = care
-	in.skipped = func(column string) { l.omit("the column %q of %s, which the cluster's table lacks", column, name) }
+	in.skipped = func(column string) { l.lack("the column %q of %s, which the cluster's table lacks", column, name) }
 	o := l.Options
 	o.Keyspace, o.Table, o.SkipMissing = t.Keyspace, t.Name, true
 	c, err := in.load(ctx, o)

@@ -286,6 +286,29 @@ func TestSSTablesSpareTransactionalTable(t *testing.T) {
 	})
 }
 
+// TestSSTablesOfDroppedColumn loads snapshots from before and after a column was dropped and added again.
+func TestSSTablesOfDroppedColumn(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		r := startRig(t, 1, 1, "")
+		r.run("CREATE TABLE k.t (k int PRIMARY KEY, v int)", "INSERT INTO k.t (k, v) VALUES (1, 1)")
+		r.Tool(0, "snapshot -t before k")
+		r.run("ALTER TABLE k.t DROP v", "ALTER TABLE k.t ADD v int")
+		r.Tool(0, "snapshot -t after k")
+		r.run("TRUNCATE k.t")
+		o, disk := r.options(), r.disk(0)
+		o.Keyspace, o.Table = "k", "t"
+		_, err := Load(harness.Context(t), r.snapshot(disk, "before"), o)
+		r.says(fmt.Sprint(err), "the column v was dropped", "--skip-missing-columns")
+		r.expect(map[string]string{"t": ""})
+		_, err = Load(harness.Context(t), r.snapshot(disk, "after"), o)
+		r.must(err)
+		o.SkipMissing = true
+		_, err = Load(harness.Context(t), r.snapshot(disk, "before"), o)
+		r.must(err)
+		r.expect(map[string]string{"t": "{k: 1, v: null}"})
+	})
+}
+
 // TestOtherCluster checks that an unrelated cluster gets the rows of tables with equal names, but gets the roles only on request.
 func TestOtherCluster(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
@@ -294,8 +317,9 @@ func TestOtherCluster(t *testing.T) {
 		r.run(create, "INSERT INTO k.t (k) VALUES (1)", "INSERT INTO system_auth.role_members (role, member) VALUES ('a', 'b')")
 		disk := r.disk(0)
 		r = startRig(t, 1, 1, "")
+		r.load(disk, NodeOptions{}, "Failed: left out k.t", "not complete")
 		r.run(create)
-		r.load(disk, NodeOptions{}, "from another cluster")
+		r.load(disk, NodeOptions{}, "from another cluster", "Loaded 1 tables")
 		r.expect(map[string]string{"t": "{k: 1}", "system_auth.role_members": ""})
 		r.load(disk, NodeOptions{Only: []string{authKeyspace}, Force: true}, complete)
 		r.expect(map[string]string{"system_auth.role_members": "{role: a, member: b}"})

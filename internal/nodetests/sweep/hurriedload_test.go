@@ -18,10 +18,21 @@ func loadInto(target *node) loader.Options {
 	return loader.Options{Nodes: []string{target.native.Load().String()}, Connections: 2, Consistency: cql.Quorum, Progress: func(loader.Counts) {}}
 }
 
-// loadFolder does what helenus sstable load does with the data folder of a stopped node, and returns its output.
+// tooOld matches the name of a table for which a load has found the folder too old.
+var tooOld = regexp.MustCompile(`even if deleted rows come back, add --only (\S+) --force`)
+
+// loadFolder does what helenus sstable load does with the data folder of a stopped node, and returns its output. If the only failures are
+// tables for which the folder is too old, it follows the advice to force those.
 func loadFolder(stopped, target *node) (string, error) {
 	var out site.Log
-	err := loader.LoadNode(harness.Context(target.rig.t), stopped.disk, dataDir, loader.NodeOptions{Options: loadInto(target), Out: &out})
+	o := loader.NodeOptions{Options: loadInto(target), Out: &out}
+	err := loader.LoadNode(harness.Context(target.rig.t), stopped.disk, dataDir, o)
+	for _, match := range tooOld.FindAllStringSubmatch(out.String(), -1) {
+		o.Only, o.Force = append(o.Only, match[1]), true
+	}
+	if o.Force && len(o.Only) == out.Count("Failed:") {
+		err = loader.LoadNode(harness.Context(target.rig.t), stopped.disk, dataDir, o)
+	}
 	return out.String(), err
 }
 
