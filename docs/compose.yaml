@@ -7,7 +7,7 @@ x-node: &node
     CASSANDRA_SEEDS: node1,node2
     CASSANDRA_PASSWORD:
     HELENUS_REPLACE_ADDRESS:
-    HELENUS_SYSTEM_AUTH_REPLICAS: "3" # logins work while a node is down
+    HELENUS_SYSTEM_AUTH_REPLICAS: "3" # logins work while a node is down, also if you turn them on later
 
 services:
   node1:

@@ -217,6 +217,13 @@ campaigns:
     seeds: 300
     tests: [cmd/helenus/internal/firststart]
 
+  - name: protections
+    shows: No client gets more than the operator has allowed, although nodes restart, join, are replaced, restored and upgraded without their settings.
+    takes: 3 minutes
+    schedule: nightly
+    seeds: 200
+    tests: [internal/nodetests/guardtest]
+
   - name: month
     shows: A hundred nodes in two data centers get through 30 short days, with one node always down and one always joining.
     takes: 15 minutes

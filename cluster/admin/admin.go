@@ -108,7 +108,9 @@ type Options struct {
 	// TLS says that the listener also accepts TLS connections. OnlyTLS refuses unencrypted requests, except for /metrics, /health and
 	// /ready.
 	TLS, OnlyTLS bool
-	Log          *slog.Logger
+	// TokenTLS says that the listener also accepts TLS connections, with the result of TokenCertificates.
+	TokenTLS bool
+	Log      *slog.Logger
 	// Extra holds the handlers for verbs that the node itself does not implement, such as the verbs for guardrails and logins.
 	Extra []Handler
 	// Monitor answers /metrics, /health and /ready. It may be nil.
@@ -210,6 +212,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if s.opts.TLS {
 		w.Header().Set("Upgrade", UpgradeTLS)
+	} else if s.opts.TokenTLS {
+		w.Header().Set("Upgrade", UpgradeTokenTLS)
 	}
 	if s.desk != nil {
 		w.Header().Set(DeskHeader, s.desk.name)

@@ -9,8 +9,9 @@ type Mover interface {
 	// may shrink below the replication factor.
 	Decommission(ctx context.Context, force bool) (warning string, err error)
 	// RemoveNode removes a dead node, and returns when its data are re-replicated. The method Removal reports the progress of a removal.
-	// The method ForceRemoval finishes a removal without waiting for the data.
-	RemoveNode(ctx context.Context, id string) (warning string, err error)
+	// The method ForceRemoval finishes a removal without waiting for the data. Unless "force" is true, RemoveNode refuses to give up
+	// the last copy of any row.
+	RemoveNode(ctx context.Context, id string, force bool) (warning string, err error)
 	Removal() string
 	ForceRemoval(ctx context.Context) (warning string, err error)
 	// Assassinate removes a dead node from the ring without re-replicating its data.
@@ -51,6 +52,8 @@ func decommission(ctx context.Context, n Mover, a DecommissionArguments) (warnin
 // RemoveArguments are the arguments of removenode. They hold either a host id, or one of the words "status" and "force".
 type RemoveArguments struct {
 	Node string `json:"node"`
+	// Force removes the node even if it may hold the last copy of some rows.
+	Force bool `json:"force,omitempty"`
 }
 
 // Removal is the answer to removenode.
@@ -71,7 +74,7 @@ func remove(ctx context.Context, n Mover, a RemoveArguments) (r Removal, err err
 		r.Status = n.Removal()
 		r.Warning, err = n.ForceRemoval(ctx)
 	} else {
-		r.Warning, err = n.RemoveNode(ctx, a.Node)
+		r.Warning, err = n.RemoveNode(ctx, a.Node, a.Force)
 	}
 	return r, err
 }

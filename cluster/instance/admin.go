@@ -31,6 +31,14 @@ func startAdmin(f *Options, node *node.Node, o admin.Options, certs *clientCerts
 	if err != nil {
 		return nil, err
 	}
+	o.TLS, o.TokenTLS = certs != nil, certs == nil && o.Token != ""
+	if o.TokenTLS {
+		store, err := admin.TokenCertificates(o.Token)
+		if err != nil {
+			return nil, fmt.Errorf("admin endpoint: %w", err)
+		}
+		certs = &clientCerts{Store: store, optional: true, log: log}
+	}
 	l, err := f.listen(address.String(), "admin-port", "admin-address")
 	if portIsTaken(err) && !f.AdminGiven {
 		log.Warn("The admin endpoint is off: its port is taken. Give --admin-port to use another one", slog.String("address", address.String()))
@@ -39,7 +47,7 @@ func startAdmin(f *Options, node *node.Node, o admin.Options, certs *clientCerts
 	if err != nil {
 		return nil, fmt.Errorf("admin endpoint: %w", err)
 	}
-	if o.TLS = certs != nil; o.TLS {
+	if certs != nil {
 		// Even with OnlyTLS the listener accepts plain connections, because health probes and metrics do not need TLS.
 		l, o.OnlyTLS = &certListener{l, certs, true}, !certs.optional
 	}

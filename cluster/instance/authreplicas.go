@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin/report"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/node"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
@@ -17,17 +18,18 @@ import (
 // authLook is how often a node compares the replication of system_auth with the size of the ring.
 const authLook = time.Second
 
-// followRing keeps the replication factor of system_auth equal to the number of nodes, but not above the given limit. It runs until ctx
-// ends. A fixed factor would not work. With a factor of three, a single node could never reach a quorum. With a factor of one, the loss of
-// one volume would lose the roles.
-func followRing(ctx context.Context, node *node.Node, limit int, log *slog.Logger) {
-	for pulse.Sleep(ctx, authLook) == nil {
+// followRing keeps the replication factor of system_auth equal to the number of nodes, but not above the limit of the settings. It runs
+// while there is such a limit. A fixed factor would not work. With a factor of three, a single node could never reach a quorum. With a
+// factor of one, the loss of one volume would lose the roles.
+func followRing(ctx context.Context, node *node.Node, cfg *config.Config, log *slog.Logger) {
+	limit := func() int { return cfg.AuthReplicasLimit(node.Schemas.AuthFollowsRing()) }
+	for limit() > 0 && pulse.Sleep(ctx, authLook) == nil {
 		// Even a schema change that changes nothing takes a timestamp, which makes the node save its clock.
-		if wantedFactor(node, node.Schema(), limit) == "" {
+		if wantedFactor(node, node.Schema(), limit()) == "" {
 			continue
 		}
-		_, err := node.Schemas.ApplySchema(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
-			want := wantedFactor(node, s, limit)
+		_, err := node.Schemas.ResizeAuth(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
+			want := wantedFactor(node, s, limit())
 			if want == "" {
 				return schema.Result{NoOp: true}, nil
 			}

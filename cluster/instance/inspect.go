@@ -20,7 +20,7 @@ func Inspect(ctx context.Context, cfg *config.Config, f *Options) error {
 	if err != nil {
 		return err
 	}
-	o, err := localOptions(cfg, f, &b, t.address, quiet)
+	o, err := startOptions(cfg, f, &b, t.address, quiet)
 	if err != nil || o.Dir == "" {
 		return err
 	}

@@ -24,7 +24,7 @@ func newInspection(cfg *config.Config, f *Options, b *Budget, n *node.Node, list
 		Guards: func(facts *checkup.Facts) {
 			facts.Logins, facts.Permissions, facts.OpenPort = l != nil, cfg.Authorizer == "CassandraAuthorizer", listens && !guardsPeers(cfg)
 			facts.PlainTraffic = listens && !encryptsPeers(cfg)
-			facts.NoZone = cfg.ForeignSnitch() && cfg.Rack == config.Default().Rack
+			facts.NoZone = cfg.RackUnknown()
 		},
 		FirstPassword: func() (bool, error) {
 			if l == nil || l.password == nil {

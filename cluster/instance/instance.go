@@ -46,6 +46,8 @@ type Options struct {
 	Memory bool
 	// Insecure lets the node listen on a non-loopback address even if authentication is off, or the default password is still in use.
 	Insecure bool
+	// InImage says that the node runs in a container image. The setups of Cassandra's images have no secret for the internode port.
+	InImage bool
 	// AdminRemote is the value of admin.Options.Remote.
 	AdminRemote func(user, password string) bool
 	// NewCluster promises that this node's address does not belong to a member of an existing cluster. A seed then creates a new cluster
@@ -174,16 +176,6 @@ func newTransport(cfg *config.Config, f *Options, log *slog.Logger) (*nativeTran
 	if err != nil {
 		return nil, ConfigError{err}
 	}
-	if !native.Addr().IsLoopback() && cfg.Authenticator == "AllowAllAuthenticator" && !f.Insecure {
-		return nil, ConfigError{fmt.Errorf("%s is reachable from other machines and there is no authentication: give %s if that is meant, "+
-			"or set a first password (superuser_password), which turns on logins", native.Addr(), f.name("insecure"))}
-	}
-	if cfg.Authorizer != "AllowAllAuthorizer" && cfg.Authenticator == "AllowAllAuthenticator" {
-		return nil, ConfigError{fmt.Errorf("%s has authorization enabled which requires AllowAllAuthenticator to enable authentication", cfg.Authorizer)}
-	}
-	if err := cfg.CheckLogins(); err != nil {
-		return nil, ConfigError{err}
-	}
 	encryption, err := newClientCerts("client_encryption_options", &cfg.ClientEncryption, log)
 	if err != nil {
 		return nil, ConfigError{err}
@@ -262,10 +254,15 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err != nil {
 		return err
 	}
-	o, err := NodeOptions(cfg, f, b, r.native.address, r.log)
+	o, err := startOptions(cfg, f, b, r.native.address, r.log)
+	if err == nil {
+		err = f.addPeers(cfg, b, o)
+	}
 	if err != nil {
 		return err
 	}
+	admission := newAdmission(cfg, f, o)
+	o.Admission, o.AuthFollowsRing = admission, cfg.Superuser.Password != ""
 	o.FeedSinks, o.Storage.Feeds.Space = outlets, cfg.CDC.Bytes
 	r.native.disk.Store(o.Encryption)
 	r.native.controls.rails, r.native.controls.self, r.native.memory = o.Storage.Guardrails, o.Internode, o.Storage.Memory
@@ -281,6 +278,10 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		}
 		return err
 	}
+	if err := admission.finish(ctx, r.Node); err != nil {
+		return err
+	}
+	warnIfOpen(cfg, o)
 	if !f.Memory {
 		if err := restoreArchive(ctx, cfg, r.Node, r.log); err != nil {
 			return err
@@ -301,7 +302,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err := serveCQL(life, &r.tasks, cfg, f, b, r.Node, r.native); err != nil {
 		return err
 	}
-	if err := cfg.Protections.Remember(o.FS, o.Dir); err != nil { // a node with a full disk must still start
+	if err := cfg.RememberProtections(o.FS, o.Dir); err != nil { // a node with a full disk must still start
 		r.log.Warn("The node cannot record which security settings are on", slog.Any("reason", err))
 	}
 	recovery := newRecovery(life, cfg, f, r.Node, o, r.native)
@@ -316,8 +317,8 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		ForgetRoles: r.ForgetRoles,
 	})
 	r.monitor.watch(r.Node)
-	if cfg.AuthReplicas > 0 {
-		r.tasks.Go(func() { followRing(life, r.Node, cfg.AuthReplicas, r.log) })
+	if o.Peers != nil || cfg.AuthReplicas > 0 {
+		r.tasks.Go(func() { followRing(life, r.Node, cfg, r.log) })
 	}
 	if !f.NoAdmin {
 		endpoint := admin.Options{Extra: append(r.native.controls.verbs(), inspector.verbs()...), Monitor: &r.monitor, Log: r.log}
@@ -347,9 +348,9 @@ func (r *Instance) EnsureLogins(ctx context.Context) bool {
 	return done
 }
 
-// EnsureDefaultRole is EnsureLogins for a node without logins, on which Cassandra creates the role too.
+// EnsureDefaultRole is EnsureLogins for a node without logins, on which Cassandra creates the role too. It does nothing on other nodes.
 func (r *Instance) EnsureDefaultRole(ctx context.Context) bool {
-	return r.native.roles.EnsureIdleSuperuser(ctx) == nil
+	return r.native.options.Auth != nil || r.native.roles.EnsureIdleSuperuser(ctx) == nil
 }
 
 // Accept begins to serve clients.

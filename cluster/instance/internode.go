@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/netip"
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
@@ -69,10 +68,15 @@ func encryptsPeers(cfg *config.Config) bool {
 	return guardsPeers(cfg) || e.InternodeEncryption == "all" && !e.Optional
 }
 
+// exposesPeerPort reports whether the node listens for other nodes beyond loopback.
+func exposesPeerPort(cfg *config.Config, o *node.Options) bool {
+	return o.Peers != nil && (!o.Listen.Addr().IsLoopback() || cfg.ListenOnBroadcast && !o.Internode.Addr().IsLoopback())
+}
+
 // warnIfOpen logs a warning if clients must log in, but any machine that reaches the internode port can still join the cluster.
-func warnIfOpen(cfg *config.Config, at netip.Addr, log *slog.Logger) {
-	if password, certificate := cfg.Logins(); (password || certificate) && !guardsPeers(cfg) && !at.IsLoopback() {
-		log.Warn("Logins do not guard the port for other nodes: whoever reaches it can join and read all data and password hashes. " +
+func warnIfOpen(cfg *config.Config, o *node.Options) {
+	if password, certificate := cfg.Logins(); (password || certificate) && !guardsPeers(cfg) && exposesPeerPort(cfg, o) {
+		o.Log.Warn("Logins do not guard the port for other nodes: whoever reaches it can join and read all data and password hashes. " +
 			"Set internode_secret_file on all nodes, without internode_secret_optional")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/node"
 )
 
 func TestWarnIfOpen(t *testing.T) {
@@ -29,7 +30,8 @@ func TestWarnIfOpen(t *testing.T) {
 		}
 		for _, at := range []netip.Addr{netip.IPv4Unspecified(), netip.IPv6Loopback()} {
 			var log strings.Builder
-			if warnIfOpen(cfg, at, slog.New(slog.NewTextHandler(&log, nil))); log.Len() > 0 != (warns && !at.IsLoopback()) {
+			o := &node.Options{Peers: new(node.PeerOptions), Listen: netip.AddrPortFrom(at, 7000), Log: slog.New(slog.NewTextHandler(&log, nil))}
+			if warnIfOpen(cfg, o); log.Len() > 0 != (warns && !at.IsLoopback()) {
 				t.Errorf("%q at %v: %q", settings, at, &log)
 			}
 		}

@@ -83,7 +83,7 @@ func (r *recovery) tryStart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o, err := localOptions(cfg, f, &b, t.address, quiet)
+	o, err := startOptions(cfg, f, &b, t.address, quiet)
 	if err != nil {
 		return err
 	}

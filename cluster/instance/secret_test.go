@@ -62,7 +62,7 @@ func TestAdminLogins(t *testing.T) {
 	check(t, err)
 	_, port, _ := strings.Cut(n.AdminAddress(), ":")
 	for login, want := range map[string]string{
-		"": "requires its token", "-pw 0123456789abcdef": "", "-u cassandra -pw cassandra": "",
+		"": "requires its token", "-pw 0123456789abcdef": "", "-pw 0123456789abcdeX": "was not sent", "-u cassandra -pw cassandra": "",
 		"-u cassandra -pw wrong": "incorrect", "-u alice -pw alice": "alice is not a superuser",
 	} {
 		var out strings.Builder

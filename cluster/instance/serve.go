@@ -47,24 +47,28 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	if err != nil {
 		return nil, err
 	}
-	known := o.Internode
-	if len(cfg.Seeds) > 0 || cfg.ReplaceAddress != "" || isMember(o) {
-		if o.Peers, err = f.listenForPeers(cfg, known, log); err == nil {
-			// If the address cannot be parsed, it does not count as loopback, so the warning below is given.
-			at, _ := netip.ParseAddrPort(o.Peers.Listener.Addr().String())
-			if cfg.ListenOnBroadcast && at.Addr().IsLoopback() {
-				at = known
-			}
-			warnIfOpen(cfg, at.Addr(), log)
-			b.boundPeers(o.Peers)
-		}
-	} else {
-		err = f.lookOut(cfg, o)
+	return o, f.addPeers(cfg, b, o)
+}
+
+// addPeers opens the port for other nodes, unless the node runs alone.
+func (f *Options) addPeers(cfg *config.Config, b *Budget, o *node.Options) (err error) {
+	if len(cfg.Seeds) == 0 && cfg.ReplaceAddress == "" && !isMember(o) {
+		return f.lookOut(cfg, o)
 	}
+	if o.Peers, err = f.listenForPeers(cfg, o.Internode, o.Log); err != nil {
+		return err
+	}
+	b.boundPeers(o.Peers)
+	return nil
+}
+
+// startOptions is localOptions for a node that is to serve clients. It adds the protections of the last start to cfg.
+func startOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPort, log *slog.Logger) (*node.Options, error) {
+	o, err := localOptions(cfg, f, b, native, log)
 	if err != nil {
 		return nil, err
 	}
-	return o, nil
+	return o, protect(cfg, f, o, native.Addr())
 }
 
 // localOptions returns the options of a node without those for its peers. It gets the keys, but opens no port and changes no file.
@@ -103,7 +107,7 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 	o.ScanCores = int(max(b.work/longReadCost, 1)) + 1
 	o.KeepTokens, o.FailWrites, o.HasInitFiles = f.KeepTokens, f.FailWrites, f.HasInitFiles
 	o.Storage.Compaction.AllowAggressive = f.AggressiveExpiration
-	o.ChecksLogins = cfg.Authenticator != "AllowAllAuthenticator"
+	o.RackUnknown = cfg.RackUnknown()
 	o.Tables, o.TraceTTL = cfg.Tables, cfg.Clients.TraceTTL
 	o.Storage.Guardrails = guardrail.New(cfg.Guardrails, log)
 	for s, timeout := range tuning.TimeoutFields(&o.Timeouts) {
@@ -144,9 +148,6 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 		o.Storage.CDC = &cdc.Options{Dir: c.Dir, Space: c.Bytes, Overwrite: !c.BlockWrites}
 	}
 	if err := o.ResolvePaths(); err != nil {
-		return nil, ConfigError{err}
-	}
-	if err := cfg.Protections.Check(o.FS, o.Dir); err != nil {
 		return nil, ConfigError{err}
 	}
 	return o, nil
@@ -304,7 +305,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	roles := access.New(access.Options{
 		Backend: n.Backend(), Partitioner: n.Partitioner(), Passwords: passwords, Datacenter: cfg.DC, Log: native.log,
 		Authorize: cfg.Authorizer == "CassandraAuthorizer", Settings: cfg.Access.WithCaches(cfg.Tuning), Datacenters: n.Datacenters,
-		First: access.FirstRole{Name: cfg.Superuser.Name, Password: cfg.Superuser.Password},
+		First: access.FirstRole{Name: cfg.Superuser.Name, Password: cfg.Superuser.Password, Exists: cfg.KeptLogins()},
 
 		CIDRModeNamed: cfg.CIDRModeNamed, Locked: native.insight.RoleLocked,
 	})

@@ -126,6 +126,8 @@ type SchemaChange struct {
 	Reuses *schema.UUID `json:"reuses,omitempty"`
 	// Step raises the cluster's storage format. It is set only in the first change that needs the newer format.
 	Step *Step `json:"step,omitempty"`
+	// Automatic says that a node adapts system_auth to the size of the ring, and no operator has asked. Older versions ignore the field.
+	Automatic bool `json:"automatic,omitempty"`
 
 	// spread is a copy of Command.Spread.
 	spread bool
@@ -218,6 +220,9 @@ func (c *SchemaChange) apply(s *State) error {
 	}
 	if s.Schema, err = schema.Apply(s.Schema, change); err != nil {
 		return err
+	}
+	if put, ok := change.(*schema.PutKeyspace); ok && put.Name == "system_auth" && !c.Automatic {
+		s.AuthFollowsRing = false
 	}
 	if c.Reuses != nil {
 		reused := map[schema.UUID]uint64{}

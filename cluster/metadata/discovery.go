@@ -68,6 +68,8 @@ type discovery struct {
 	Complete bool `json:"complete,omitempty"`
 	// NamedSeeds comes together with Complete, and holds the result of Options.NamedSeeds. It is nil if that is unknown.
 	NamedSeeds []netip.AddrPort `json:"named_seeds,omitzero"`
+	// Logins comes together with Complete, and holds the result of Admission.Logins. It is nil from version 0.4.0 and earlier.
+	Logins map[string]string `json:"logins,omitzero"`
 	// Moves says that the node supports the commands that move data.
 	Moves      bool   `json:"moves,omitempty"`
 	Generation uint64 `json:"generation,omitempty"`
@@ -118,8 +120,8 @@ func (m *Machine) membersSum() uint64 {
 
 func (m *Machine) place() place { return place{m.opts.Self.Node.Internode, m.opts.Self.Node.Native} }
 
-// This method returns this node's answer to a Discover request, without the fields Seen, Twin, HasData, Complete and NamedSeeds. The
-// parameter "members" is the checksum that the requesting node sent in card.Members, or 0.
+// This method returns this node's answer to a Discover request, without the fields Seen, Twin, HasData, Complete, NamedSeeds and
+// Logins. The parameter "members" is the checksum that the requesting node sent in card.Members, or 0.
 func (m *Machine) describe(members uint64) *discovery {
 	d := &discovery{Host: m.disk.host, Moves: true, Format: format.Newest}
 	if m.state == nil {
@@ -157,6 +159,9 @@ func (m *Machine) discovered(r *messaging.Request, reply func([]byte, error)) {
 		d.Complete = m.state != nil && !slices.ContainsFunc(m.roll.others(), m.roll.isMissing)
 		if m.opts.NamedSeeds != nil {
 			d.NamedSeeds = m.opts.NamedSeeds()
+		}
+		if m.opts.Admission != nil {
+			d.Logins = m.opts.Admission.Logins()
 		}
 	case m.state == nil:
 		m.Knock(c.Internode, false)

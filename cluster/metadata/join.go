@@ -58,7 +58,10 @@ func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 		s.done(fmt.Errorf("%v is of cluster %q, this node is configured for %q", seed, d.Cluster.Name, m.opts.Self.Cluster))
 		return
 	}
-	m.chooseRack(s, d.Nodes)
+	if err := m.chooseRack(s, d); err != nil {
+		s.done(err)
+		return
+	}
 	// This node is already registered, but the answer to its request was lost.
 	if d.has(m.disk.host) {
 		m.register(s, seed, d)
@@ -69,6 +72,10 @@ func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 		at[i] = d.Nodes[i].Internode
 	}
 	m.discoverAll(at, func(answers []*discovery) {
+		if err := m.admit(d, answers); err != nil {
+			s.done(err)
+			return
+		}
 		c := &census{d, seed, map[schema.UUID]*discovery{}}
 		for _, a := range answers {
 			if a != nil {
@@ -206,7 +213,7 @@ func (m *Machine) replace(s *search, c *census) {
 	default:
 		s.command = &Command{ID: randomUUID(m.env.Rand()), Bootstrap: &Bootstrap{Register: m.opts.Self, Replaces: &named[dead]}}
 		if !m.opts.Replace.IsValid() {
-			u := &Unasked{Roles: m.opts.ChecksLogins}
+			u := &Unasked{Roles: m.checksLogins()}
 			for i := range c.Nodes {
 				if id := c.Nodes[i].ID; c.live[id] != nil {
 					u.Answered = append(u.Answered, id)

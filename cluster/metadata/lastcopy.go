@@ -86,6 +86,6 @@ func (s *State) withheld(b *Bootstrap) string {
 		return ""
 	}
 	return fmt.Sprintf("%s. This node has the same stable_name, but an empty folder. Start it with its volume, and start the nodes that are "+
-		"down. If the volume is lost for good, run nodetool removenode %v, or start this node with --replace-address %v",
+		"down. If the volume is lost for good, run nodetool removenode --force %v, or start this node with --replace-address %v",
 		holdsLastCopy(dead, keyspaces), dead, s.Shown(s.Node(dead)).Internode)
 }

@@ -78,6 +78,12 @@ type Options struct {
 	StayInDefaultRack bool
 	// ChecksLogins says that clients log in, so that the cluster needs its roles.
 	ChecksLogins bool
+	// Admission may be nil.
+	Admission Admission
+	// AuthFollowsRing is the value of State.AuthFollowsRing in a cluster that this node founds.
+	AuthFollowsRing bool
+	// RackUnknown says that the node has the default rack only because it could not find out its zone.
+	RackUnknown bool
 	// HasInitFiles makes a cluster that this node founds begin at the stage InitStatements.
 	HasInitFiles bool
 	// HasData reports whether this node may hold data that a new node must copy.

@@ -27,15 +27,21 @@ type Saved struct {
 	Records [][]byte `json:"records"`
 	// Position says where in the commit log the snapshot was taken. It is nil if the snapshot was not flushed, or is from an older version.
 	Position *archive.Position `json:"position,omitempty"`
+	// Logins is the result of Admission.Logins. It is nil if the snapshot is from version 0.4.0 or earlier.
+	Logins map[string]string `json:"logins,omitzero"`
 }
 
-// Save returns an encoded Saved record for a running node. It takes the path of the node's log file, and the node's state s.
-func Save(fsys vfs.FS, path string, folder *format.Folder, host schema.UUID, s *State, at *archive.Position) ([]byte, error) {
+// Save returns an encoded Saved record for a running node. It takes the path of the node's log file, and the node's state s. The
+// Admission may be nil.
+func Save(fsys vfs.FS, path string, folder *format.Folder, host schema.UUID, s *State, at *archive.Position, a Admission) ([]byte, error) {
 	state, err := s.encode()
 	if err != nil {
 		return nil, err
 	}
 	x := Saved{Position: at, Records: [][]byte{(&disk{host: host}).identity(), append([]byte{recordState}, state...)}}
+	if a != nil {
+		x.Logins = a.Logins()
+	}
 	// A single node saves its whole log, because it has no peer to get a log from.
 	if len(s.Topology.Nodes()) == 1 {
 		if x.Records, err = commitlog.ReadJournal(fsys, path); err != nil {

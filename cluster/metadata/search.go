@@ -202,8 +202,14 @@ func (m *Machine) wakeable(d time.Duration, f func()) (wake func()) {
 
 // This method founds a new cluster, with this node as its only member.
 func (m *Machine) found() error {
+	if a := m.opts.Admission; a != nil {
+		if err := a.Found(); err != nil {
+			return err
+		}
+	}
 	self := &m.opts.Self
 	next := &State{Cluster: Cluster{randomUUID(m.env.Rand()), self.Cluster, self.Partitioner}, Topology: ring.New(nil), Schema: m.opts.Base}
+	next.AuthFollowsRing = m.opts.AuthFollowsRing
 	if m.opts.HasInitFiles {
 		next.Init = Init{m.disk.host, InitStatements}
 	}

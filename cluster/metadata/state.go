@@ -47,6 +47,9 @@ type State struct {
 	// Feeds holds the change feeds in the order of their names.
 	Feeds []*Feed
 	Init  Init
+	// AuthFollowsRing says that the nodes give system_auth more and fewer replicas as the ring changes. The founder of a cluster sets it,
+	// and an operator's change of that keyspace clears it for good.
+	AuthFollowsRing bool
 
 	partitioner token.Partitioner
 	// This is the second ring that writes must reach while nodes move, besides the ring that reads use. For each move, it has the new
@@ -101,6 +104,8 @@ type stateRecord struct {
 	Feeds     []*Feed   `json:"feeds,omitempty"`
 	HandOvers HandOvers `json:"hand_overs,omitzero"`
 	Init      Init      `json:"init,omitzero"`
+
+	AuthFollowsRing bool `json:"auth_follows_ring,omitempty"`
 }
 
 // NodeRecord is a node in JSON, as commands and snapshots hold it.
@@ -135,6 +140,7 @@ func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 func (s *State) encode() ([]byte, error) {
 	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes.all(), Motion: s.Motion, Reused: s.Reused}
 	r.Format, r.Migration, r.Feeds, r.HandOvers, r.Init = s.Format, s.Migration, s.Feeds, s.HandOvers, s.Init
+	r.AuthFollowsRing = s.AuthFollowsRing
 	r.Nodes = sliceutil.Append(r.Nodes, s.Topology.Nodes(), func(n *ring.Node) NodeRecord { return recordOf(n, s.partitioner) })
 	r.Schema = sliceutil.Append(r.Schema, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	return json.Marshal(&r)
@@ -152,7 +158,7 @@ func decodeState(b []byte, base *schema.Snapshot) (*State, error) {
 	}
 	s := &State{Epoch: r.Epoch, Generation: r.Generation, Cluster: r.Cluster, partitioner: p, outcomes: outcomes{}.with(r.Outcomes...), Motion: r.Motion, Reused: r.Reused}
 	s.Format, s.Migration, s.Feeds = r.Format, r.Migration, sliceutil.Append(nil, r.Feeds, (*Feed).Clone) // a clone has a Memo
-	s.HandOvers, s.Init = r.HandOvers, r.Init
+	s.HandOvers, s.Init, s.AuthFollowsRing = r.HandOvers, r.Init, r.AuthFollowsRing
 	nodes := make([]*ring.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		if nodes[i], err = r.Nodes[i].node(p); err != nil {

@@ -116,7 +116,7 @@ func movesOn(t *testing.T, nodes, tokens int) {
 	c.costs("replace", trips, each+2*pairs, func() { c.add(0) })
 	dead = c.stop()
 	// Each receiver also asks each of its sources for the purge marks, after the copy.
-	c.costs("removenode", trips, each+3*pairs, func() { c.must(errorOf(first.Members.RemoveNode(ctx, dead.self.ID.String()))) })
+	c.costs("removenode", trips, each+3*pairs, func() { c.must(errorOf(first.Members.RemoveNode(ctx, dead.self.ID.String(), false))) })
 	for _, n := range c.nodes {
 		c.expect(n, rows)
 	}

@@ -39,7 +39,7 @@ const InitMark = "init.pending"
 // ignored.
 var freshNames = []string{
 	"lost+found", LockName, InitMark, smallfile.Format.Name, smallfile.Format.Name + ".new", smallfile.LogPlace.Name, smallfile.LogPlace.Name + ".new",
-	metadataName, metadataName + ".new",
+	metadataName, metadataName + ".new", smallfile.Protections.Name, smallfile.Protections.Name + ".new",
 }
 
 func isFresh(name string) bool {
@@ -312,6 +312,9 @@ func (n *Node) takeFolder(ctx context.Context) error {
 	}
 	if err == nil {
 		err = n.Encryption.Settle()
+	}
+	if err == nil && restored != nil && restored.node != nil && o.Admission != nil {
+		err = o.Admission.Restore(restored.node.Logins)
 	}
 	if err == nil {
 		err = n.beginRestore(restored)

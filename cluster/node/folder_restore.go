@@ -301,7 +301,7 @@ func (n *Node) restoreSchema(ctx context.Context, parcel []byte) error {
 func (n *Node) snapshotParcel(t *schema.Table, at *archive.Position) ([]byte, error) {
 	switch s := n.meta.State(); t.ID {
 	case localdata.NodeCarrier(s.Schema).ID:
-		return metadata.Save(n.opts.FS, path.Join(n.opts.Dir, metadataName), n.folder, n.self.ID, s, at)
+		return metadata.Save(n.opts.FS, path.Join(n.opts.Dir, metadataName), n.folder, n.self.ID, s, at, n.opts.Admission)
 	case localdata.SchemaCarrier(s.Schema).ID:
 		x := savedSchema{Epoch: s.Schema.Epoch}
 		x.Changes = sliceutil.Append(x.Changes, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })

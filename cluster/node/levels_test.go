@@ -39,6 +39,9 @@ func TestAdmitReturnsLevel(t *testing.T) {
 		w := &watchedRoles{Writer: n.Backend()}
 		o := access.Options{Backend: w, Partitioner: n.Partitioner(), Datacenters: n.view.Datacenters}
 		here, there := access.New(o), access.New(o)
+		if err := here.PutRole(t.Context(), "root", "root", true, true); err != nil {
+			t.Fatal(err)
+		}
 		run := func(texts ...string) {
 			t.Helper()
 			for _, text := range texts {

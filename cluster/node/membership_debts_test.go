@@ -165,7 +165,7 @@ func TestHintsOutliveTheirNode(t *testing.T) {
 		for k := range keys {
 			d.must(write(t.Context(), n, d.table, keyOf(k), []byte{7: 1}, cql.Any))
 		}
-		d.must(errorOf(n.Members.RemoveNode(t.Context(), dead.self.ID.String())))
+		d.must(errorOf(n.Members.RemoveNode(t.Context(), dead.self.ID.String(), true)))
 		harness.Await(t, "the hints are gone", func() bool { return len(n.Hints.PendingByHost()) == 0 })
 		for k := range keys {
 			if valueAt(t, n, d.table, keyOf(k), cql.One) != 1 {
@@ -371,7 +371,7 @@ func TestCleanupBesideDeadReplica(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		s.kill(dead)
 		s.awaitDown(dead)
-		go func() { removed <- errorOf(n.Members.RemoveNode(t.Context(), dead.self.ID.String())) }()
+		go func() { removed <- errorOf(n.Members.RemoveNode(t.Context(), dead.self.ID.String(), false)) }()
 		s.must(n.view.AwaitMetadata(t.Context(), func(m *metadata.State) bool { return m.IsLost(dead.self.ID) }))
 		s.must(n.Members.Data.Clean(t.Context(), []*schema.Table{s.table}, 0), <-removed)
 		if list, err := n.Tables.ListSnapshots(); err != nil || len(list) != 1 {

@@ -200,7 +200,7 @@ func TestRemoveDead(t *testing.T) {
 		harness.Await(t, "the others miss it", func() bool {
 			return all(g.nodes, func(n *Node) bool { return len(n.view.LivePeers()) == len(g.nodes)-1 })
 		})
-		if _, err := g.any().Members.RemoveNode(t.Context(), dead.self.ID.String()); err != nil {
+		if _, err := g.any().Members.RemoveNode(t.Context(), dead.self.ID.String(), false); err != nil {
 			t.Fatal(err)
 		}
 		m.check()
@@ -274,7 +274,7 @@ func TestRemovedUnawares(t *testing.T) {
 		d.remove(n)
 		d.machines[n.self.Internode].faultnet.Pull()
 		d.awaitUp()
-		d.must(errorOf(d.nodes[0].Members.RemoveNode(t.Context(), n.self.ID.String())))
+		d.must(errorOf(d.nodes[0].Members.RemoveNode(t.Context(), n.self.ID.String(), false)))
 		time.Sleep(3 * time.Second) // the leader stops sending it the log
 		d.machines[n.self.Internode].faultnet.Plug()
 		harness.Await(t, "it has noticed", func() bool { return n.Members.Mode() == "DECOMMISSIONED" })

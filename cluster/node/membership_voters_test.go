@@ -19,6 +19,6 @@ func TestLeaderLeavesBesideDeadVoter(t *testing.T) {
 		d.awaitDown(dead)
 		go leader.Members.Decommission(t.Context(), true) // it waits for the dead node
 		time.Sleep(10 * time.Second)
-		d.must(errorOf(d.nodes[1].Members.RemoveNode(t.Context(), dead.self.ID.String())))
+		d.must(errorOf(d.nodes[1].Members.RemoveNode(t.Context(), dead.self.ID.String(), false)))
 	})
 }

@@ -39,7 +39,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	m := metadata.Options{
 		FS: o.FS, Path: path.Join(o.Dir, metadataName), Folder: n.folder, Base: schema.NewSnapshot(system.Keyspaces()...), Self: r, Applied: n.applied,
 		HasData: n.hasData, HasRows: n.hasRows, ChecksLogins: o.ChecksLogins, NoPeers: o.Peers == nil, Wall: n.clock.Wall, Log: o.Log,
-		HasInitFiles: o.HasInitFiles,
+		HasInitFiles: o.HasInitFiles, Admission: o.Admission, AuthFollowsRing: o.AuthFollowsRing, RackUnknown: o.RackUnknown,
 		Writes: func() uint64 {
 			if n.stage.reached(stageAssembled) {
 				return n.engine.Writes()
@@ -131,7 +131,7 @@ func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 		return nil
 	case known.DC != o.DC:
 		return fmt.Errorf("cannot start the node in data center %s: it was in %s before", o.DC, known.DC)
-	case known.Rack != o.Rack && (o.Peers == nil || o.Peers.StableName == ""): // a node with a stable name may have chosen its rack
+	case known.Rack != o.Rack && o.peers().StableName == "" && !o.RackUnknown: // those nodes may have chosen their rack
 		return fmt.Errorf("cannot start the node in rack %s: it was in %s before", o.Rack, known.Rack)
 	case len(known.Tokens) == 0 || s.MoveOf(known.ID) != nil: // the node gets its tokens when it enters the ring
 		return nil

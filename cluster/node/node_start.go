@@ -82,6 +82,9 @@ func (n *Node) open(ctx context.Context, random *rand.Rand) error {
 	if err != nil {
 		return err
 	}
+	if a := n.opts.Admission; a != nil && len(a.Logins()) > 0 { // a new node may have taken the logins of its cluster
+		n.opts.ChecksLogins = true
+	}
 	s := n.meta.State()
 	if n.self, err = n.findSelf(s); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/feed/feedpart"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/topology/stream"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -63,6 +64,10 @@ type Options struct {
 	ScanCores int
 	// ChecksLogins is set if clients must log in, so that the rows of system_auth decide who gets access.
 	ChecksLogins bool
+	// Admission, AuthFollowsRing and RackUnknown are described in metadata.Options.
+	Admission       metadata.Admission
+	AuthFollowsRing bool
+	RackUnknown     bool
 	// HasInitFiles makes a cluster that this node founds wait for its init files (see Node.Founding).
 	HasInitFiles bool
 	// Tables holds the defaults for new tables.

@@ -336,7 +336,7 @@ func (s *lossStory) damage() {
 	switch s.doubt {
 	case "dead witness":
 		s.awaitDown(second)
-		s.must(errorOf(n.Members.RemoveNode(s.t.Context(), second.self.ID.String())))
+		s.must(errorOf(n.Members.RemoveNode(s.t.Context(), second.self.ID.String(), false)))
 	case "import":
 		s.load(monthBackup{dir: "lone"}, n)
 		s.revive(second, secondDisk)

@@ -27,7 +27,7 @@ const importedAnywhere = "cql/errorcount cql/tuning cql/unsynced internal/backof
 var allowedImports = map[string]string{
 	".": "cluster/admin cluster/instance cluster/instance/config cluster/instance/keysource storage/vfs",
 
-	"cluster/admin":         "cluster/ring cql cql/audit cql/schema cql/statements cql/token storage/cdc",
+	"cluster/admin":         "cluster/ring cql cql/audit cql/certs cql/schema cql/statements cql/token storage/cdc",
 	"cluster/admin/checkup": "cluster/admin cluster/requests/stuck cluster/ring cql cql/guardrail",
 	"cluster/admin/history": "cql cql/statements storage/smallfile storage/vfs",
 	"cluster/admin/metrics": "cluster/admin cql/schema internal/latency storage/table",
@@ -75,7 +75,7 @@ var allowedImports = map[string]string{
 		"planner/access planner/exec planner/function planner/session storage storage/archive storage/cdc storage/commitlog storage/crypt " +
 		"storage/format storage/reading storage/savedcache storage/sstable storage/vfs",
 	"cluster/instance/config": "cluster/instance/keysource cluster/instance/outside cluster/instance/protections cluster/instance/sinks " +
-		"cluster/node cql cql/audit cql/auth cql/guardrail cql/schema cql/wire internal/textfile storage storage/commitlog",
+		"cluster/node cql cql/audit cql/auth cql/guardrail cql/schema cql/wire internal/textfile storage storage/commitlog storage/vfs",
 	"cluster/instance/console": "cluster/admin cluster/admin/metrics cluster/instance/insight cql cql/client cql/client/remote " +
 		"cql/client/script cql/statements cql/types cql/wire parser/complete planner/session",
 	"cluster/instance/insight": "cluster/admin cluster/admin/history cluster/admin/report cluster/node cql cql/schema cql/server " +

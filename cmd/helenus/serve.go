@@ -63,7 +63,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	traits := f.image.Traits()
 	o.Boot, o.Records, o.Library = firststart.Boot(), f.image != "", traits.InitLibrary
 	o.Env = f.image.ScriptVariables(cfg, f.AdminPort)
-	o.DefaultRole = traits.HasModel && !f.NoDefaultRole && cfg.Authenticator == "AllowAllAuthenticator"
+	o.DefaultRole = traits.HasModel && !f.NoDefaultRole
 	opened, err := f.image.PrepareFolder(cfg, &f.Options, log)
 	if err != nil {
 		return fmt.Errorf("data folder: %w", err)
@@ -72,7 +72,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	if err != nil {
 		return err
 	}
-	f.Wall, f.HasInitFiles = wallClock, start.HasFiles()
+	f.Wall, f.HasInitFiles, f.InImage = wallClock, start.HasFiles(), f.image != ""
 	if err := takeFaults(&f.Options); err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func (c changes) cases() map[string][]use {
 		snapshot = "nodetool snapshot -t good k\n"
 		copying  = "cat " + home + "/data/k/t-*/snapshots/good/* >/dev/null"
 		indexed  = "cql 'ALTER TABLE k.t ADD n int; CREATE INDEX ON k.t (n)'\n"
-		lost     = "logged 'had logins at an earlier start'"
+		closed   = "needs -u cassandra -p cassandra"
 	)
 	imported := shell("cql 'SELECT * FROM shop.plain' | grep '^([1-9][0-9]* rows)'")
 	return map[string][]use{
@@ -80,8 +80,8 @@ func (c changes) cases() map[string][]use {
 			steps("two databases", bitnami.old().serve, official.old().serve, fill, official.serve, hasRows, shell("logged 'holds another database'")),
 			steps("two databases in other places", bitnami.old().as("1234").serve, fill, official.old().as("1234").serve,
 				official.at("/bitnami").as("1234").serve, hasRows, shell("logged '/bitnami/data holds another database'")),
-			steps("new_tag_turns_logins_off", small.old().with(password).serve, official.with(password).serve, shell(lost), official.serve, shell(lost),
-				official.with("HELENUS_AUTHENTICATOR=PasswordAuthenticator").serve, shell("not "+lost)),
+			steps("new_tag_turns_logins_off", small.old().with(password).serve, official.with(password).serve, shell(closed), official.serve, shell(closed),
+				official.with("HELENUS_AUTHENTICATOR=AllowAllAuthenticator").serve, shell("login=; cql 'SHOW HOST'")),
 			steps("import_advice_is_a_dead_end", unpackCassandra, official.with("CASSANDRA_CLUSTER_NAME=Ann's", "CASSANDRA_NUM_TOKENS=4",
 				"HELENUS_COMMITLOG_DIRECTORY="+home+"/commitlog").serve, imported),
 			steps("an import beside a wiped folder", official.with("HELENUS_DATA_DIR="+home+"/helenus-data").serve, fill,

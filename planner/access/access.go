@@ -155,7 +155,7 @@ func (m *Manager) ensureSuperuser(ctx context.Context, loopback bool, timestamp 
 		return err
 	}
 	// The first role can seem to be missing just after a new node has taken its range. The default account must not take its place.
-	if !ok && m.o.First.isOwn() {
+	if !ok && (m.o.First.isOwn() || m.o.First.Exists) {
 		return nil
 	}
 	if !ok {

@@ -10,7 +10,11 @@ import (
 )
 
 // FirstRole is a superuser that a cluster begins with, in place of the default one.
-type FirstRole struct{ Name, Password string }
+type FirstRole struct {
+	Name, Password string
+	// Exists says that the cluster had logins before, with settings that this node lacks. The node then never creates the default account.
+	Exists bool
+}
 
 // idleTimestamp is the timestamp of a default account that a node without logins has created. It is below that of every other role, so a
 // deletion at this timestamp removes only such an account.
@@ -18,7 +22,7 @@ const idleTimestamp = -1
 
 // isOwn reports whether the settings name another first role than the default account.
 func (r FirstRole) isOwn() bool {
-	return r.Password != "" && r != (FirstRole{defaultSuperuser, defaultSuperuser})
+	return r.Password != "" && (r.Name != defaultSuperuser || r.Password != defaultSuperuser)
 }
 
 // ensureFirstRole creates the configured first superuser. It does so if there are no roles, or if the default account cassandra still has

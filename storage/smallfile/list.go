@@ -23,10 +23,10 @@ var (
 		Name: "restore.pending", Limit: 1 << 30, policy: refuse,
 		effect: "To start without the schema of the restored snapshot, delete the file.",
 	}
-	// Protections names the security settings that were on at the last start. Any text reads as names, so only the checksum shows damage.
+	// Protections names the security settings that were on at the last start. Most texts read as names, so only the checksum shows damage.
 	Protections = File{
 		Name: "protections", Limit: 64 << 10, seal: alwaysSealed, policy: refuse,
-		effect: "A start needs the file only if a security setting is empty. Give that setting a value, or remove it.",
+		effect: "A start needs the file only if a security setting is empty, or if no setting names the authenticator. Give the security settings.",
 	}
 	// PlainPermit lets an encrypted node believe its plain files. Its encryption authenticates it.
 	PlainPermit = File{

@@ -48,6 +48,7 @@ func (in *Inspector) OwnFacts(ctx context.Context) (*checkup.Facts, error) {
 	rep := in.rep
 	f := &checkup.Facts{Version: in.above.Version, InMemory: in.above.InMemory, Settings: map[string]string{}}
 	in.above.Guards(f)
+	f.NoZone = f.NoZone && rep.opts.Self.Rack == "rack1" // a replacement may have taken over another rack
 	until := time.Now().Add(factsTime * 3 / 4)
 	slow, cancel := context.WithDeadline(ctx, until)
 	defer cancel()

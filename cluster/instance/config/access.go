@@ -154,3 +154,12 @@ func (c *Config) CheckLogins() error {
 	}
 	return nil
 }
+
+// AuthReplicasLimit returns the number of replicas up to which system_auth follows the size of the ring, or 0. The parameter says whether
+// the cluster was founded with a superuser's password, and no operator has altered system_auth since.
+func (c *Config) AuthReplicasLimit(untouched bool) int {
+	if untouched && c.AuthReplicas == 0 && c.Given["system_auth_replicas"] == "" {
+		return 3
+	}
+	return c.AuthReplicas
+}

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/helenusdb/helenus/cluster/instance/protections"
 )
 
 // SetByName applies the settings of a program that embeds a node. Names and values are written as in cassandra.yaml. A setting that
@@ -15,6 +17,7 @@ import (
 // The map "fixed" lists the settings that the program must not set. For each of them it holds an error message, which says how to choose
 // that setting instead.
 func (c *Config) SetByName(settings, fixed map[string]string) error {
+	c.Protections.File = "the embedding program"
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		if err := c.setByName(name, settings[name], fixed); err != nil {
 			return fmt.Errorf("setting %s: %w", name, err)
@@ -60,6 +63,7 @@ func (c *Config) setByName(name, value string, fixed map[string]string) error {
 	if err := s.set(c, node, old); err != nil {
 		return err
 	}
+	c.Protections.SetSource(s.name, protections.OwnLine)
 	c.note(s, "", value, old)
 	return nil
 }

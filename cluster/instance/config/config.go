@@ -45,7 +45,7 @@ type Config struct {
 	StableName              string
 	StayInDefaultRack       bool
 	// AuthReplicas is an upper limit for the replication factor of system_auth. Up to this limit, the node keeps that factor equal to the
-	// number of nodes. With 0 the factor is left alone.
+	// number of nodes. With 0 the factor is left alone. AuthReplicasLimit applies the default.
 	AuthReplicas             int
 	PhiConvictThreshold      float64
 	Internode                Internode
@@ -56,6 +56,7 @@ type Config struct {
 	MoreDataDirs             []string
 	DiskPolicy, CommitPolicy string
 	Snitch, DC, Rack         string
+	RackNamed                bool   // a flag or a variable has named the rack
 	Authenticator            string // class name without package
 	Authorizer               string
 	Superuser                Superuser
@@ -177,6 +178,7 @@ func (c *Config) Load(path string, strict bool) (warnings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+	c.Protections.File = absolute(path)
 	if warnings, err = c.parse(path, text, strict); err != nil {
 		return nil, err
 	}
@@ -228,7 +230,7 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 		if err := cmp.Or(checkIndented(path, key.Value, value), checkUnindented(at, key.Value, value)); err != nil {
 			return nil, err
 		}
-		c.noteSecurity(at, key.Value, value)
+		c.noteSecurity(at, key.Value, value, protections.OwnLine)
 		if s == nil && value.Tag != "!!null" {
 			if err := CheckUnknown(key.Value, cmp.Or(member(value, "class_name"), member(value, "enabled"), value).Value); err != nil {
 				return nil, fmt.Errorf("%s: %w", at, err)

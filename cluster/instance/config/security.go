@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/helenusdb/helenus/cluster/instance/protections"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -109,9 +110,20 @@ func turnsOff(value string) bool {
 }
 
 // noteSecurity records what a line or variable says about a security setting, and about the options that turn its protection on.
-func (c *Config) noteSecurity(at, name string, v *yaml.Node) {
+func (c *Config) noteSecurity(at, name string, v *yaml.Node, source protections.Source) {
 	if !slices.Contains(securitySettings, name) {
 		return
+	}
+	if v.Kind == yaml.ScalarNode && strings.HasSuffix(name, "_options") { // a variable gives a block as text
+		if block, _ := parseYAML(name, []byte(v.Value)); block != nil { // the setting itself reports a mistake
+			v = block
+		}
+	}
+	if source == protections.OwnLine && isStock(name, v) {
+		source = protections.StockLine
+	}
+	if !isEmpty(v) {
+		c.Protections.SetSource(name, source)
 	}
 	note := func(name, shown string, v *yaml.Node) {
 		if isEmpty(v) {

@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/helenusdb/helenus/cluster/instance/protections"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -116,7 +117,7 @@ func (c *Config) Set(from, name, value string) (ok bool, err error) {
 		}
 		n = options
 	}
-	c.noteSecurity(from, block, n)
+	c.noteSecurity(from, block, n, protections.Variable)
 	if err := s.set(c, n, old); err != nil {
 		return true, fmt.Errorf("%s: %w", from, err)
 	}

@@ -50,8 +50,9 @@ var accessSettings = section{"Who may connect, and do what", []setting{
 	tuned(tuning.Credentials.ActiveUpdate),
 	tuned(tuning.Credentials.MaxEntries),
 	atLeast(0, "system_auth_replicas", func(c *Config) *int { return &c.AuthReplicas }).
-		says("If this is above 0, the replication factor of `system_auth` grows automatically as nodes join, up to this number. It " +
-			"grows only while `system_auth` uses `SimpleStrategy`. Set the same value on all nodes."),
+		says("If this is above 0, the replication factor of `system_auth` follows the number of nodes up to this limit, while it uses " +
+			"`SimpleStrategy`. Set the same value on all nodes. Unless it is set, a cluster that was founded with `superuser_password` " +
+			"has the limit 3 until you alter `system_auth`."),
 	consistency("auth_read_consistency_level", func(c *Config) *cql.Consistency { return &c.Access.ReadLevel }).
 		says("The consistency level at which roles and permissions are read."),
 	consistency("auth_write_consistency_level", func(c *Config) *cql.Consistency { return &c.Access.WriteLevel }).

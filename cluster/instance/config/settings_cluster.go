@@ -76,7 +76,7 @@ var clusterSettings = section{"Cluster and addresses", []setting{
 			return nil
 		}, value: func(c *Config) string { return c.Snitch }}).byDefault("SimpleSnitch").
 		says("The snitch, which determines each node's data center and rack: `SimpleSnitch`, `GossipingPropertyFileSnitch`, " +
-			"`PropertyFileSnitch` or `RackInferringSnitch`. `Ec2Snitch` and the other snitches of clouds are accepted with a warning, but " +
+			"`PropertyFileSnitch` or `RackInferringSnitch`. `Ec2Snitch` and the other snitches of clouds are accepted, but " +
 			"[do not find out the zone](production.md#racks-in-a-cloud)."),
 	truth("auto_bootstrap", func(c *Config) *bool { return &c.AutoBootstrap }).byDefault(true).
 		says("Whether a new node streams its share of the data from other nodes before it serves clients. With `false`, it serves at " +

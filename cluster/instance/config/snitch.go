@@ -101,6 +101,9 @@ func (c *Config) ForeignSnitch() bool {
 	return !slices.Contains([]string{"SimpleSnitch", "GossipingPropertyFileSnitch", "PropertyFileSnitch", "RackInferringSnitch"}, c.Snitch)
 }
 
+// RackUnknown reports whether the snitch should have found out the node's zone, and the node has the default rack instead.
+func (c *Config) RackUnknown() bool { return c.ForeignSnitch() && c.Rack == "rack1" && !c.RackNamed }
+
 // loadRackDC reads the data center and the rack from a properties file. If the file is missing, the names in Cassandra's default file are
 // used.
 func (c *Config) loadRackDC(path string) error {
@@ -144,9 +147,9 @@ func (c *Config) place(key string) *string {
 }
 
 // doubtfulPlace returns a warning if cassandra-rackdc.properties does not name the data center or the rack. It also warns if one of these
-// names contains characters that suggest a mistake, such as quotes or a comment, and if the snitch is foreign.
+// names contains characters that suggest a mistake, such as quotes or a comment, and if the rack is unknown.
 func (c *Config) doubtfulPlace() (warnings []string) {
-	if c.ForeignSnitch() {
+	if c.RackUnknown() {
 		warnings = append(warnings, fmt.Sprintf("endpoint_snitch: %s does not find out the zone, because Helenus asks no cloud and runs no Java class. "+
 			"The node uses the data center %q and the rack %q. If all zones share a rack, all replicas of a row can be in one zone: "+
 			"give each new node its zone with --rack", c.Snitch, c.DC, c.Rack))

@@ -1,7 +1,7 @@
-// Package protections keeps an empty value from turning off a protection of a node.
+// Package protections remembers which security settings were on at a node's last start, so that none is turned off by accident.
 //
-// A template whose variable is not set leaves a setting empty. Some deployments do so on purpose, so an empty value alone is no reason to
-// refuse a start. The node therefore remembers which security settings were on at its last start, and refuses only to lose one of those.
+// One accident is a start without the variables or the file of the last one. The other is a template whose variable is not set, and which
+// leaves a setting empty. Some deployments do so on purpose, so an empty value alone is no reason to refuse a start.
 package protections
 
 import (
@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -24,6 +23,56 @@ type Given struct {
 	on map[string]bool
 	// empty says where each setting without a value was given.
 	empty map[string]string
+	// File identifies the settings file. It is "" if there is none, or if it is the unchanged file of a container image.
+	File string
+	// sources has the source that has won for each setting, and stock the settings for which the file has Cassandra's stock line.
+	sources map[string]Source
+	stock   map[string]bool
+	// kept holds the protections that no setting has asked for, and that are on because the node or its cluster had them before.
+	kept map[string]Entry
+}
+
+// Source is the kind of place that gives a setting its value.
+type Source int
+
+const (
+	// StockLine is a line of the settings file with the value that Cassandra ships. It shows no decision of the operator.
+	StockLine Source = iota + 1
+	// OwnLine is any other line of the settings file.
+	OwnLine
+	// Variable is an environment variable, a property or a flag.
+	Variable
+)
+
+// SetSource notes where a setting has got its value.
+func (g *Given) SetSource(name string, s Source) {
+	if g.sources == nil {
+		g.sources, g.stock = map[string]Source{}, map[string]bool{}
+	}
+	g.sources[name] = s
+	g.stock[name] = g.stock[name] || s == StockLine
+}
+
+// Names reports whether the operator has given a setting a value. A stock line does not count.
+func (g *Given) Names(name string) bool {
+	return g.sources[name] == OwnLine || g.sources[name] == Variable
+}
+
+// HasFileOf reports whether this start has the settings file that an entry names.
+func (g *Given) HasFileOf(e Entry) bool { return e.File != "" && e.File == g.File }
+
+// Keep notes that a protection is on although no setting asks for it. The next record has the same entry for it.
+func (g *Given) Keep(name string, e Entry) {
+	if g.kept == nil {
+		g.kept = map[string]Entry{}
+	}
+	g.kept[name] = e
+}
+
+// IsKept reports whether Keep was called for a setting.
+func (g *Given) IsKept(name string) bool {
+	_, kept := g.kept[name]
+	return kept
 }
 
 // Set notes that a setting has a value, and whether that value turns its protection on.
@@ -48,11 +97,11 @@ func (g *Given) Check(fsys vfs.FS, dir string) error {
 	if len(g.empty) == 0 || dir == "" {
 		return nil
 	}
-	before, err := read(fsys, dir)
+	before, err := load(fsys, dir)
 	if err != nil {
 		return fmt.Errorf("%s is empty, and the node cannot tell whether that turns a protection off: %w", slices.Sorted(maps.Values(g.empty))[0], err)
 	}
-	for _, name := range before {
+	for _, name := range before.names {
 		block, _, _ := strings.Cut(name, ".")
 		where := cmp.Or(g.empty[name], g.empty[block], g.empty[All])
 		if name == "authenticator" { // a superuser's password turns logins on, even beside AllowAllAuthenticator
@@ -63,24 +112,4 @@ func (g *Given) Check(fsys vfs.FS, dir string) error {
 		}
 	}
 	return nil
-}
-
-// Remember records the protections that are on. It writes only if they have changed.
-func (g *Given) Remember(fsys vfs.FS, dir string) error {
-	if dir == "" {
-		return nil
-	}
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(g.on)), func(name string) bool { return !g.on[name] })
-	if before, err := read(fsys, dir); err == nil && slices.Equal(before, names) {
-		return nil
-	}
-	return smallfile.Protections.Save(fsys, dir, []byte(strings.Join(names, "\n")))
-}
-
-func read(fsys vfs.FS, dir string) ([]string, error) {
-	text, err := smallfile.Protections.Load(fsys, dir)
-	if smallfile.Protections.Fatal(err) {
-		return nil, err
-	}
-	return strings.Fields(string(text)), nil
 }

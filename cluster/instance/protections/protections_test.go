@@ -15,7 +15,7 @@ func TestDamagedRecord(t *testing.T) {
 	second.SetEmpty("superuser_password", "line 1")
 	second.Set("authenticator", false)
 	disk := vfs.NewMem()
-	if err := errors.Join(disk.MkdirAll("d"), first.Remember(disk, "d")); err != nil {
+	if err := errors.Join(disk.MkdirAll("d"), first.Remember(disk, "d", nil)); err != nil {
 		t.Fatal(err)
 	}
 	whole, err := vfs.ReadFile(disk, "d/"+smallfile.Protections.Name, smallfile.Protections.Limit)

@@ -93,6 +93,21 @@ func (ss *Changer) ApplySchema(ctx context.Context, make func(*schema.Snapshot, 
 // Propose makes a schema change through the metadata log, as ApplySchema describes. Unlike ApplySchema, it does not wait for a change of a
 // table's transactional_mode to finish.
 func (ss *Changer) Propose(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error) {
+	return ss.propose(ctx, make, false)
+}
+
+// ResizeAuth is Propose for a change by which a node adapts system_auth to the size of the ring. AuthFollowsRing stays as it is.
+func (ss *Changer) ResizeAuth(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error) {
+	if err := ss.opts.Health.SchemaRefusal(); err != nil {
+		return schema.Result{}, err
+	}
+	return ss.propose(ctx, make, true)
+}
+
+// AuthFollowsRing returns metadata.State.AuthFollowsRing.
+func (ss *Changer) AuthFollowsRing() bool { return ss.opts.Cluster.Metadata().AuthFollowsRing }
+
+func (ss *Changer) propose(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error), automatic bool) (schema.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, ringview.ChangeTimeout)
 	defer cancel()
 	moving := false
@@ -131,7 +146,7 @@ func (ss *Changer) Propose(ctx context.Context, make func(*schema.Snapshot, *sch
 		plan := ss.planReplication(old.Meta, res.Change)
 		res.Warnings = append(res.Warnings, plan.warnings...)
 		c := &metadata.Command{ID: ss.opts.UUIDs.Next(), Schema: &metadata.SchemaChange{
-			Base: old.Snapshot.Epoch, Change: schema.AppendChange(nil, res.Change), Events: res.Events, Step: step,
+			Base: old.Snapshot.Epoch, Change: schema.AppendChange(nil, res.Change), Events: res.Events, Step: step, Automatic: automatic,
 		}, Spread: plan.spread && ss.opts.Cluster.HasPeers()} // a single node has nothing to copy, and may have no mover
 		if put, ok := res.Change.(*schema.PutTable); ok && old.Snapshot.ByID.At(put.Table.ID) == nil && put.Table.ID != fresh {
 			c.Schema.Reuses = &put.Table.ID

@@ -73,7 +73,7 @@ func TestCancelledMoveKeepsOwedRows(t *testing.T) {
 		s.says(s.replicate(3), "Reads use the old replicas")
 		s.replicate(1)
 		time.Sleep(10 * time.Second)
-		s.Tool(0, "removenode "+id)
+		s.Tool(0, "removenode --force "+id)
 		s.settle()
 		s.expect("t", rows)
 	})

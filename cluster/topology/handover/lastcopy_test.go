@@ -10,7 +10,15 @@ import (
 
 func TestLossOfLastCopyIsNamed(t *testing.T) {
 	for name, takeOut := range map[string]func(s *shop) string{
-		"removenode": func(s *shop) string { return s.Tool(0, "removenode "+s.kill(1)) },
+		"removenode": func(s *shop) string {
+			id := s.kill(1)
+			out, code := s.TryTool(0, "removenode "+id)
+			if s.says(out, "last copy of rows in these keyspaces: k. ", "removenode --force "+id); code == 0 {
+				s.T.Error("the exit code is 0")
+			}
+			s.says(s.Tool(0, "status"), id)
+			return s.Tool(0, "removenode --force "+id)
+		},
 		"assassinate": func(s *shop) string {
 			s.kill(1)
 			return s.Tool(0, "assassinate "+s.Nodes[1].Host())
@@ -65,13 +73,13 @@ func TestStartWithoutVolumeWaits(t *testing.T) {
 		if _, err := s.Add(ctx); err == nil {
 			s.T.Fatal("the empty node has replaced the only replica")
 		}
-		s.says(s.Logged(), "last copy of rows in these keyspaces: k.", "nodetool removenode "+id)
+		s.says(s.Logged(), "last copy of rows in these keyspaces: k.", "nodetool removenode --force "+id)
 		s.revive(1)
 		s.expect("t", rows)
 
 		// The advised command ends the wait.
 		s.kill(1)
-		time.AfterFunc(10*time.Second, func() { s.TryTool(0, "removenode "+id) })
+		time.AfterFunc(10*time.Second, func() { s.TryTool(0, "removenode --force "+id) })
 		s.add(s.next)
 	})
 }

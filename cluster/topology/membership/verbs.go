@@ -244,10 +244,17 @@ func (mb *Service) RemoveDead(ctx context.Context, id schema.UUID, force bool) (
 }
 
 // RemoveNode implements admin.Mover. Source: StorageService.removeNode.
-func (mb *Service) RemoveNode(ctx context.Context, id string) (warning string, err error) {
+func (mb *Service) RemoveNode(ctx context.Context, id string, force bool) (warning string, err error) {
 	x, err := findDead(mb.opts.Cluster, mb.opts.Self, func(x *ring.Node) bool { return x.ID.String() == strings.ToLower(id) })
 	if err != nil {
 		return "", err
+	}
+	// A removal that has begun is only awaited.
+	if s := mb.opts.Cluster.Metadata(); !force && !slices.Contains(removals(s), x.ID) {
+		if keyspaces := mb.opts.Cluster.CopyCheck(s).LastCopies(x.ID); len(keyspaces) > 0 {
+			return "", admin.Refused("Node %v may hold the last copy of rows in these keyspaces: %s. Start it and decommission it, or start "+
+				"the other nodes that are down. To give those rows up, run nodetool removenode --force %[1]v", x.ID, strings.Join(keyspaces, ", "))
+		}
 	}
 	return mb.RemoveDead(ctx, x.ID, false)
 }

@@ -154,7 +154,7 @@ func (r *rig) remove(node int) *vfs.Mem {
 	disk := r.disk(node)
 	r.must(r.Nodes[node].Kill())
 	<-time.After(20 * time.Second)
-	r.Tool(0, "removenode "+host)
+	r.Tool(0, "removenode --force "+host)
 	return disk
 }
 

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/certs"
 	"github.com/helenusdb/helenus/internal/textfile"
 )
@@ -72,6 +73,27 @@ func (a *Access) tlsConfig(address string) *tls.Config {
 	c := &tls.Config{RootCAs: a.roots, InsecureSkipVerify: isLocal(address) && !a.TLS, MinVersion: tls.VersionTLS12}
 	if a.AnyHost {
 		certs.AcceptAnyHost(c)
+	}
+	return c
+}
+
+var errOtherToken error = &admin.Error{
+	Kind: admin.KindDenied, Message: "the admin endpoint requires its token: the given password is not that token, and was not sent",
+}
+
+// tokenTLSConfig returns the configuration for an endpoint with admin.TokenCertificates. A caller that logs in as a role does not have the
+// token, and cannot check the certificate. Its password is then hidden only from those who read the traffic without changing it.
+func (a *Access) tokenTLSConfig() *tls.Config {
+	c := &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13} // VerifyConnection does the check
+	if a.User != "" {
+		return c
+	}
+	c.VerifyConnection = func(s tls.ConnectionState) error {
+		own, err := admin.TokenCertificates(a.Password)
+		if err == nil && own.Verify(s) != nil {
+			return errOtherToken
+		}
+		return err
 	}
 	return c
 }

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -26,26 +28,31 @@ const maxAnswer = 256 << 20
 
 // Client calls one admin endpoint.
 type Client struct {
-	address  string
-	access   Access
-	http     *http.Client
+	address string
+	access  Access
+	http    *http.Client
+	// byToken serves an endpoint that derives its certificate from its token.
+	byToken  *http.Client
 	greeting atomic.Pointer[greeting] // nil until the first call, and after a refusal
 }
 
 // greeting holds what a client must find out about an admin endpoint before its first request.
 type greeting struct {
 	scheme string // "http" or "https"
+	client *http.Client
 	// The field "pass" is a secret. It proves to the endpoint that the caller is root or the node's own user, and is "" for other callers.
 	pass string
 }
 
 // NewClient returns a client of the endpoint at host:port.
 func NewClient(address string, a Access) *Client {
-	transport := &http.Transport{
-		DialContext: dialer.Within(5 * time.Second), MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second,
-		TLSClientConfig: a.tlsConfig(address), TLSHandshakeTimeout: 30 * time.Second,
+	with := func(c *tls.Config) *http.Client {
+		return &http.Client{Transport: &http.Transport{
+			DialContext: dialer.Within(5 * time.Second), MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second,
+			TLSClientConfig: c, TLSHandshakeTimeout: 30 * time.Second,
+		}}
 	}
-	return &Client{address: address, access: a, http: &http.Client{Transport: transport}}
+	return &Client{address: address, access: a, http: with(a.tlsConfig(address)), byToken: with(a.tokenTLSConfig())}
 }
 
 func newClient(p *parsed) (*Client, error) {
@@ -127,7 +134,7 @@ func (c *Client) greet(ctx context.Context) (*greeting, error) {
 	if known := c.greeting.Load(); known != nil {
 		return known, nil
 	}
-	g := &greeting{scheme: "http"}
+	g := &greeting{scheme: "http", client: c.http}
 	if c.access.TLS {
 		g.scheme = "https"
 	}
@@ -144,8 +151,11 @@ func (c *Client) greet(ctx context.Context) (*greeting, error) {
 	if err != nil {
 		return nil, err
 	}
-	if resp.Header.Get("Upgrade") == admin.UpgradeTLS {
+	switch upgrade := resp.Header.Get("Upgrade"); {
+	case upgrade == admin.UpgradeTLS:
 		g.scheme = "https"
+	case upgrade == admin.UpgradeTokenTLS && c.access.Password != "" && !c.access.TLS:
+		g.scheme, g.client = "https", c.byToken
 	}
 	g.pass = admin.FetchPass(resp.Header.Get(admin.DeskHeader), endpoint)
 	c.greeting.Store(g)
@@ -164,10 +174,13 @@ func (c *Client) do(req *http.Request) (io.ReadCloser, error) {
 	if c.access.Password != "" {
 		req.SetBasicAuth(cmp.Or(c.access.User, "nodetool"), c.access.Password)
 	}
-	resp, err := c.http.Do(req)
+	resp, err := g.client.Do(req)
 	if err != nil || resp.StatusCode == http.StatusUnauthorized {
 		// Forget the secret that identifies a local caller, because a restarted node issues a new one.
 		c.greeting.Store(nil)
+	}
+	if errors.Is(err, errOtherToken) {
+		return nil, errOtherToken
 	}
 	if err != nil {
 		return nil, c.unreachable(err)

@@ -22,7 +22,7 @@ func removeNode(ctx context.Context, c *call) error {
 	if len(c.params) != 1 {
 		return wrongUse("Required parameters are missing: remove_operation")
 	}
-	r, done, err := ask(ctx, c, admin.RemoveNodeVerb, admin.RemoveArguments{Node: c.params[0]})
+	r, done, err := ask(ctx, c, admin.RemoveNodeVerb, admin.RemoveArguments{Node: c.params[0], Force: c.has("-f")})
 	if err != nil || done {
 		return err
 	}

@@ -95,7 +95,9 @@ var verbs = joined(offeredVerbs(), tuningVerbs, maintenanceVerbs, authCacheVerbs
 	},
 	admin.RemoveNodeVerb.Name: {
 		summary: "Show status of current node removal, force completion of pending removal or remove provided ID",
-		params:  "<status>|<force>|<ID>", run: withBar(removeNode),
+		params:  "<status>|<force>|<ID>", run: withBar(removeNode), options: []option{
+			{names: []string{"-f", "--force"}, help: "Remove the node even if it may hold the last copy of some rows"},
+		},
 	},
 	admin.CompactVerb.Name: {
 		summary: "Force a (major) compaction on one or more tables or user-defined compaction on given SSTables",

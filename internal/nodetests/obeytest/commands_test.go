@@ -222,6 +222,7 @@ func TestFullCacheOfPreparedStatementsWarns(t *testing.T) {
 	})
 }
 
+// A node in memory founds a cluster without a rack.
 func TestCloudSnitchFailsCheckup(t *testing.T) {
 	scenario(t, 1, 1, "endpoint_snitch: Ec2Snitch", func(r *rig) { r.says("checkup", false, "does not find out the zone") })
 }

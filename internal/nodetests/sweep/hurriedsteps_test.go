@@ -259,7 +259,7 @@ func (o *operator) remove(m *machine) bool {
 		return false
 	}
 	o.note("remove %s", m)
-	return o.command(o.anyOf(serves), m, o.glance(), "removenode", m.id)
+	return o.command(o.anyOf(serves), m, o.glance(), "removenode", "--force", m.id)
 }
 
 func (o *operator) assassinate() bool {

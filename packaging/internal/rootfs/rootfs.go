@@ -68,7 +68,9 @@ func (s Source) Small(arch string) ([]archive.Entry, error) {
 	t.folder(0o1777, 0, "/tmp")
 	t.folder(0o755, cassandraID, "/etc/cassandra")
 	// The settings have no password, and any user may run the image.
-	t.file("/etc/cassandra/cassandra.yaml", 0o644, cassandraID, t.source("packaging/files/cassandra.yaml")+t.source("packaging/files/image/small.yaml"))
+	settings := t.source("packaging/files/cassandra.yaml") + t.source("packaging/files/image/small.yaml")
+	t.file("/etc/cassandra/cassandra.yaml", 0o644, cassandraID, settings)
+	t.file(shippedSettings, 0o644, 0, settings)
 	t.file("/etc/cassandra/cassandra-rackdc.properties", 0o644, cassandraID, rackDC)
 	t.file("/etc/cassandra/cassandra-env.sh", 0o644, cassandraID,
 		"# The config builder of cass-operator needs this file. Only under the operator are its -D properties read.\n")
@@ -88,6 +90,9 @@ func (s Source) Small(arch string) ([]archive.Entry, error) {
 	return t.finish()
 }
 
+// shippedSettings is a copy of the image's cassandra.yaml, by which the node tells whether a user has changed or replaced that file.
+const shippedSettings = "/usr/share/helenus/conf/cassandra.yaml"
+
 // Official returns the files that the image with the tag -cassandra adds to Debian. The parameter is the text of its cassandra.yaml.
 func (s Source) Official(stock string) ([]archive.Entry, error) {
 	t := s.officialPaths("cassandra")
@@ -98,6 +103,7 @@ func (s Source) Official(stock string) ([]archive.Entry, error) {
 	for name, text := range settingsFiles(stock) {
 		t.file("/etc/cassandra/"+name, 0o666, cassandraID, text)
 	}
+	t.file(shippedSettings, 0o644, 0, settingsFiles(stock)["cassandra.yaml"])
 	return t.finish()
 }
 

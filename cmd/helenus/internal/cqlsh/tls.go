@@ -3,8 +3,10 @@ package cqlsh
 import (
 	"cmp"
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"strings"
 
@@ -31,6 +33,7 @@ func tlsConfig(rc *rcFile, host string, stdout io.Writer) (*tls.Config, error) {
 		}
 		config.RootCAs = roots
 		certs.AcceptAnyHost(config)
+		checkPublicName(config, host, nil)
 	}
 	if cert, key := rc.get("ssl", "usercert"), rc.get("ssl", "userkey"); cert != "" || key != "" {
 		certText, certErr := certs.ReadPEM(expandHome(cmp.Or(cert, key)))
@@ -42,4 +45,30 @@ func tlsConfig(rc *rcFile, host string, stdout io.Writer) (*tls.Config, error) {
 		config.Certificates = []tls.Certificate{pair}
 	}
 	return config, nil
+}
+
+// checkPublicName adds a check to c.VerifyConnection: a certificate of a public authority must name the host, because anybody can get one
+// for some other host. A tunnel ends on loopback, so such a host is exempt. If "public" is nil, the system's authorities count.
+func checkPublicName(c *tls.Config, host string, public *x509.CertPool) {
+	if host == "localhost" || net.ParseIP(host).IsLoopback() {
+		return
+	}
+	checkChain := c.VerifyConnection
+	c.VerifyConnection = func(s tls.ConnectionState) error {
+		if err := checkChain(s); err != nil {
+			return err
+		}
+		leaf, others := s.PeerCertificates[0], x509.NewCertPool()
+		for _, other := range s.PeerCertificates[1:] {
+			others.AddCert(other)
+		}
+		misnamed := leaf.VerifyHostname(host)
+		if misnamed == nil {
+			return nil
+		}
+		if _, err := leaf.Verify(x509.VerifyOptions{Roots: public, Intermediates: others}); err != nil {
+			return nil // the cluster's own authority has signed it
+		}
+		return fmt.Errorf("%w. An authority that this system trusts has signed it, so connect by a name that it has", misnamed)
+	}
 }

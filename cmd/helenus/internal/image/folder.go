@@ -72,7 +72,7 @@ func (k Kind) PrepareFolder(cfg *config.Config, o *instance.Options, log *slog.L
 	dir := path.Clean(vfs.Slashed(cfg.DataDir))
 	s := volume.Start{
 		Dir: dir, Image: string(k), Shared: Kind(volume.Founder(dir, string(k))).Traits().sharesFiles,
-		LogInside: cfg.CommitlogDir == "", Logins: cfg.Authenticator != "AllowAllAuthenticator", Log: log,
+		LogInside: cfg.CommitlogDir == "", Log: log,
 	}
 	if s.Shared {
 		o.Disk = func(fsys vfs.FS) vfs.FS { return volume.Share(fsys, append([]string{dir}, cfg.MoreDataDirs...)...) }

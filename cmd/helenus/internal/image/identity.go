@@ -101,6 +101,7 @@ func (v *Variables) Locate(f Folder, p Place) error {
 			break
 		}
 	}
+	cfg.RackNamed = p.Rack != "" || slices.ContainsFunc(v.traits.rack, func(name string) bool { return v.get(name) == cfg.Rack })
 	v.settleAuto()
 	if opens { // some snitches go by the address, so an older node gets its new address only now
 		v.fillBlankAddresses()

@@ -32,12 +32,13 @@ func (k Kind) RemoteAdmin(properties []string, cfg *config.Config) (admits func(
 	if tls := values["ssl"]; (strings.EqualFold(tls, "true") || byJVM && tls == "") && !cfg.AdminEncryption.Enabled {
 		return nil, errors.New("JMX would use TLS: set admin_encryption_options, or -Dcom.sun.management.jmxremote.ssl=false")
 	}
-	hasLogins := cfg.Authenticator != "AllowAllAuthenticator"
+	// The start may still turn logins on, if the node or its cluster had them before.
+	hasLogins := func() bool { return cfg.Authenticator != "AllowAllAuthenticator" }
 	if strings.EqualFold(values["authenticate"], "false") {
-		return func(string, string) bool { return !hasLogins }, nil
+		return func(string, string) bool { return !hasLogins() }, nil
 	}
 	logins, err := jmxLogins(cmp.Or(values["password.file"], CassandraConf+"/jmxremote.password"), values["access.file"])
-	if err != nil && !hasLogins {
+	if err != nil && !hasLogins() {
 		return nil, fmt.Errorf("%w. Mount that file, or set HELENUS_ADMIN_TOKEN_FILE and HELENUS_ADMIN_ADDRESS", err)
 	}
 	return func(user, password string) bool {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -49,6 +50,10 @@ func Apply(cfg *config.Config, kind Kind) (*Variables, error) {
 		for _, s := range t.settings {
 			v.set(strings.ToUpper(s[0]), s[0], s[1])
 		}
+	}
+	// A container that lacks its mounted cassandra.yaml has the image's file at the same path.
+	if kind != "" && sameText(cfg.Protections.File, filepath.Join(shippedSettings, "cassandra.yaml")) {
+		cfg.Protections.File = ""
 	}
 	v.official()
 	if t.logins != nil {

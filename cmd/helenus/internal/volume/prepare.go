@@ -5,16 +5,11 @@ import (
 	"log/slog"
 	"os"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/storage/logfolder"
-	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
-
-// loginsMark is an empty file in the data folder of a node that has lost its logins.
-const loginsMark = "had-logins.mark"
 
 // Founder returns the name of the image in which the node in dir was founded. If a start would found the node, that is the given name of
 // the present image. It is "" for a node that was founded outside of the images, or by a version before 0.4.0.
@@ -42,7 +37,6 @@ type Start struct {
 	Shared bool
 	// LogInside says that no setting puts the commit log elsewhere.
 	LogInside bool
-	Logins    bool
 	Log       *slog.Logger
 }
 
@@ -52,11 +46,7 @@ func (s Start) Prepare() (opened func(), err error) {
 	if isVacant(s.Dir) {
 		return s.linkLog, s.found()
 	}
-	last, _ := smallfile.Protections.Load(vfs.OS{}, s.Dir) // without that file, nothing is known
-	return func() {
-		s.linkLog()
-		s.watchLogins(slices.Contains(strings.Fields(string(last)), "authenticator"))
-	}, nil
+	return s.linkLog, nil
 }
 
 // found creates the folder of a new node, with the mark of its image.
@@ -77,21 +67,4 @@ func (s Start) found() error {
 		return err
 	}
 	return vfs.OS{}.SyncDir(s.Dir)
-}
-
-// watchLogins warns at each start of a node that once had logins and now has none. The images obey different variables, so a new tag can
-// turn logins off. The node itself remembers only its last start.
-func (s Start) watchLogins(hadLogins bool) {
-	mark := path.Join(s.Dir, loginsMark)
-	if s.Logins {
-		_ = os.Remove(mark) // it seldom exists
-		return
-	}
-	if hadLogins {
-		_ = vfs.WriteFile(vfs.OS{}, mark, nil) // a node with a full disk must still start
-	} else if !exists(mark) {
-		return
-	}
-	s.Log.Warn("This node had logins at an earlier start, and now serves anybody. If the image's tag has changed, set " +
-		"HELENUS_AUTHENTICATOR=PasswordAuthenticator and HELENUS_AUTHORIZER=CassandraAuthorizer. If logins are meant to be off, delete " + mark)
 }
