@@ -154,8 +154,6 @@ type Log struct {
 	// belongs to the next sync, and changes only under mu. The field "crowd" estimates the number of concurrent writers. The estimate is the number of records
 	// that the last sync made durable, plus the number that arrived during that sync.
 	taken, crowd uint64
-	// hasty is the number of upcoming syncs that start without waiting for more writers. It applies only while there are few writers.
-	hasty int
 	// This is the id of the newest sealed segment. A seal is a mark in a segment's header which says that all earlier segments are on
 	// disk.
 	sealed uint64
