@@ -79,3 +79,17 @@ func TestWritersShareSyncs(t *testing.T) {
 		}
 	})
 }
+
+func TestAppendWaitsForNoSync(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		l, _ := startSlowLog(t)
+		appendOne(t, l).Then(func(error) {})
+		time.Sleep(syncTime / 2)
+		begun, record := time.Now(), make([]byte, maxBuffered/8)
+		for range 10 {
+			if _, _, err := l.Append(record); err != nil || time.Since(begun) > 0 {
+				t.Fatalf("an append has taken %v: %v", time.Since(begun), err)
+			}
+		}
+	})
+}

@@ -292,6 +292,12 @@ func (l *Log) bufferLocked(pieces [][]byte, length int, sum uint32) {
 // awaitRoomLocked waits until a record of the given size fits into a segment whose disk space is allocated. It returns an error if the
 // record cannot get such a place.
 func (l *Log) awaitRoomLocked(size int) error {
+	// The syncer may be in a long sync. An append that waited for it would hold up the other requests of its connection.
+	if l.buffered > maxBuffered && l.opts.Mode != Periodic {
+		l.mu.Unlock()
+		l.writeUpTo(l.last.Load())
+		l.mu.Lock()
+	}
 	for {
 		err := l.refusedLocked()
 		next := !l.open || l.cut || l.pos+size > l.opts.SegmentSize
@@ -354,8 +360,8 @@ func (l *Log) partLocked() *part {
 func (l *Log) wake() { wake.Up(l.kick) }
 
 // Flush passes all records appended so far to the operating system, so that they survive if the process is killed. Call it before telling
-// anyone about a record. If there is nothing new, it costs only an atomic read. After an error, some records may be lost, and nobody
-// must be told about them.
+// anyone about a record. If there is nothing new, it costs only an atomic read. In the mode Periodic it returns an error if
+// records may be lost, and then nobody must be told about them. In the other modes their Commits report that, so a node can go on serving reads.
 func (l *Log) Flush() error {
 	last := l.last.Load()
 	if l.written.Load() >= last {
@@ -368,7 +374,10 @@ func (l *Log) Flush() error {
 	if l.written.Load() >= last {
 		return nil
 	}
-	return l.Sync()
+	if err := l.Sync(); l.opts.Mode == Periodic {
+		return err
+	}
+	return nil
 }
 
 // writeUpTo writes the buffered records, unless the record with the given sequence number is written already.
