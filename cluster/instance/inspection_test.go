@@ -103,7 +103,7 @@ func TestCheckupFollowsFixes(t *testing.T) {
 
 	harness.Await(t, "the end of the moves", func() bool {
 		out, _ := s.TryTool(0, "checkup")
-		return strings.Contains(out, "14 ok, 1 unsafe, 0 unknown") && !strings.Contains(s.Tool(0, "status"), "Progress:")
+		return strings.Contains(out, "15 ok, 1 unsafe, 0 unknown") && !strings.Contains(s.Tool(0, "status"), "Progress:")
 	})
 	s.Run(c, createTable+" WITH gc_grace_seconds = 2")
 	check(t, s.Nodes[2].Kill())
