@@ -155,3 +155,19 @@ func TestLoginWithOneOfTwoReplicas(t *testing.T) {
 		contains(t, err, "Cannot achieve consistency level")
 	})
 }
+
+// The init files of a new cluster connect while the node that is to hold the first role may still be starting.
+func TestSystemTablesNeedNoRoles(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 2, withLogins+"authorizer: CassandraAuthorizer\nauth_read_consistency_level: ALL\nauth_write_consistency_level: ONE")
+		root := s.Login("cassandra")
+		s.Run(root, createKeyspace, createTable, "ALTER KEYSPACE system_auth WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}")
+		time.Sleep(time.Minute) // system_auth gets its second replica
+		check(t, s.Nodes[1].Kill())
+		time.Sleep(time.Minute)
+		s.Run(root, "SELECT * FROM system.local", "SELECT * FROM system_schema.keyspaces")
+		_, err := root.Query("SELECT * FROM ks.t")
+		contains(t, err, "Unable to perform authorization")
+	})
+}

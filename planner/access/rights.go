@@ -211,7 +211,8 @@ func (m *Manager) Check(ctx context.Context, user string, plan *planner.Plan) er
 	if !m.o.Authorize {
 		return m.checkWithoutAuthorizer(ctx, user, plan)
 	}
-	if len(plan.Needs) == 0 {
+	// A client that connects reads only such tables, and must not depend on the replicas of system_auth for that.
+	if sliceutil.All(plan.Needs, func(n auth.Need) bool { return n.Permission == auth.Select && readable(n.On) }) {
 		return nil
 	}
 	r, err := m.rightsOf(ctx, user)

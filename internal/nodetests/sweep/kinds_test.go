@@ -82,7 +82,7 @@ var kinds = withSmallFiles([]kind{
 	{name: "permit", pattern: smallfile.PlainPermit.Name, scene: rekey, spared: "only a start reads it; TestPlainFilesAreNotBelieved damages it"},
 	{name: "away-mark", pattern: "disk.away", beyond: "it is empty; TestRotationWhileDiskIsAway in integration/encryption has it"},
 	{name: "stand-in-label", pattern: "standin.*", beyond: "it is empty; TestDiskComesBack in integration/encryption has it"},
-	{name: "protections", pattern: smallfile.Protections.Name, beyond: "a start rewrites it, and needs it only if a security setting is empty"},
+	{name: "protections", pattern: smallfile.Protections.Name, beyond: "a start rewrites it, and needs it only if a security setting is empty or missing"},
 	{name: "last-backup", pattern: smallfile.LastBackup.Name, beyond: "only helenus backup has it written; TestRecord in cluster/instance/lastbackup damages it"},
 	{name: "history", pattern: "history-*.journal", spared: "its loss is not announced; TestDamage in cluster/admin/history damages it"},
 	{name: "home", pattern: smallfile.Home.Name, scene: folders},
