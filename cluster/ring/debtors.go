@@ -49,7 +49,7 @@ func (p *Placement) Owing(by token.Partitioner, debtors []Debtor) *Placement {
 }
 
 // ForRead returns the placement for a read at the given level. Above ONE, its spans name the debtors, which the read must ask too. A serial
-// read asks none, because a debtor has no vote.
+// read asks them in the quorum read of its Paxos round.
 func (p *Placement) ForRead(c cql.Consistency) *Placement {
 	if p.owing == nil || c.IsSerial() || slices.Contains([]cql.Consistency{cql.Any, cql.One, cql.LocalOne, cql.NodeLocal}, c) {
 		return p

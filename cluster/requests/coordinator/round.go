@@ -83,6 +83,7 @@ func (r *round) elect() {
 	if p := r.c.cluster.Placement(r.rd.Table); p != nil {
 		r.p = p
 	}
+	r.p = r.p.ForRead(ring.QuorumOf(r.serial)) // a debtor has no vote, but the round's read must ask it
 	at := r.c.token(r.rd.Keys[0])
 	r.replicas, r.writers = r.p.Replicas(at), r.p.Writers(at)
 	r.electorate = ring.Elect(r.replicas, r.serial, r.c.self.DC)

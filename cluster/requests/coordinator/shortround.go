@@ -11,9 +11,10 @@ import (
 
 // isShort reports whether the round may combine the prepare step with the read, so that each voter sends its rows with its promise. That
 // requires two things. First, all voters must know the verb PaxosRead. Second, a majority of the voters must be enough for a quorum read,
-// which is not the case while data move between nodes. Source: org.apache.cassandra.service.paxos.PaxosPrepare.
+// which is not the case while data move between nodes or are owed. Source: org.apache.cassandra.service.paxos.PaxosPrepare.
 func (r *round) isShort() bool {
 	return !r.unanimous && !r.voterLacksPaxosRead && r.c.cluster.PeersSupport(feature.PaxosRead) && r.p.Other() == nil &&
+		(!r.p.HasDebtors() || len(r.p.Debtors(r.c.token(r.rd.Keys[0]))) == 0) &&
 		r.p.BlockFor(ring.QuorumOf(r.serial), r.c.self.DC) <= r.electorate.Majority
 }
 

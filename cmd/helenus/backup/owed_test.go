@@ -20,7 +20,7 @@ func TestOwedRows(t *testing.T) {
 		const rows, scan = 80, "SELECT * FROM k.t"
 		r := startRig(t, 3, "stream_throughput_outbound: 1KiB/s\nentire_sstable_stream_throughput_outbound: 1KiB/s\n")
 		r.Run(r.conn, keyspace("k", 1), keyspace("wide", 3), "CREATE TABLE wide.t (p int PRIMARY KEY, v blob)")
-		tables := []string{"t", "by_key", "by_filter", "by_index"}
+		tables := []string{"t", "by_key", "by_filter", "by_index", "by_serial", "by_condition"}
 		for _, table := range tables {
 			r.Run(r.conn, "CREATE TABLE k."+table+" (p int PRIMARY KEY, v int)")
 		}
@@ -80,7 +80,10 @@ func TestOwedRows(t *testing.T) {
 		r.expect(rows-1, cql.LocalQuorum, "SELECT * FROM k.by_index WHERE v = 1")
 		for p := range rows {
 			r.expect(1, cql.All, fmt.Sprint("SELECT * FROM k.by_key WHERE p = ", p))
+			r.expect(1, cql.Serial, fmt.Sprint("SELECT * FROM k.by_serial WHERE p = ", p))
+			r.Run(r.conn, fmt.Sprintf("INSERT INTO k.by_condition (p, v) VALUES (%d, 2) IF NOT EXISTS", p))
 		}
+		r.expect(0, cql.All, "SELECT * FROM k.by_condition WHERE v = 2 ALLOW FILTERING")
 		r.expect(rows, cql.One, "SELECT * FROM k.by_key") // the reads have repaired the owners
 		if status, _ := site.ToolAt(harness.Context(t), r.admin, "status"); !strings.Contains(status, "owes rows of keyspace k ") {
 			t.Fatalf("the rows were delivered too early:\n%s", status)
