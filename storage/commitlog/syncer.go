@@ -216,7 +216,7 @@ func (l *Log) writePart(p *part) error {
 		l.file = f
 	}
 	end := p.pos + len(p.buf)
-	if l.opts.Mode != Periodic || l.file.syncsOften(end) {
+	if l.opts.Mode != Periodic && end-l.file.lastSync < smallSync || l.file.syncsOften(end) {
 		if err := l.fill(end); err != nil {
 			return err
 		}
@@ -332,7 +332,7 @@ func closeAll(files []file) error {
 }
 
 // A sync of a file that has grown must also write the file's metadata. Zeros ahead of the records avoid that, but double the written bytes.
-// So in periodic mode, a segment gets them only after denseSyncs syncs in a row that each had less than smallSync bytes to write.
+// So a segment gets them only while a sync has less than smallSync bytes to write, and in periodic mode only after denseSyncs such syncs.
 const denseSyncs, smallSync = 32, 64 << 10
 
 func (f *file) noteSync() {

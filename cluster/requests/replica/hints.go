@@ -129,7 +129,7 @@ func outlived(m request.Mutation, age int64) bool {
 }
 
 // takeHint applies a hint from which the sender has already removed the outdated mutations.
-func (r *Replica) takeHint(q *messaging.Request) ([]byte, error) {
+func (r *Replica) takeHint(q *messaging.Request) (unsynced.Sync, error) {
 	age, ms, err := r.decodeHint(q.Body)
 	if err != nil {
 		return nil, err
@@ -140,12 +140,12 @@ func (r *Replica) takeHint(q *messaging.Request) ([]byte, error) {
 		// The table may have been dropped and created again, and the sender of the hint does not know that yet.
 		return nil, errNotYet
 	}
-	return nil, r.applyHint(ms, age)
+	return r.applyHint(ms, age)
 }
 
 // takeLegacyHint applies a hint from a node that runs an older version. Such a node does not remove outdated mutations. So this node
 // removes them, and has to compare times from the two nodes' clocks to do so.
-func (r *Replica) takeLegacyHint(q *messaging.Request) ([]byte, error) {
+func (r *Replica) takeLegacyHint(q *messaging.Request) (unsynced.Sync, error) {
 	made, ms, err := r.decodeHint(q.Body)
 	if err != nil {
 		return nil, err
@@ -153,16 +153,16 @@ func (r *Replica) takeLegacyHint(q *messaging.Request) ([]byte, error) {
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
 	age := r.clock.Trusted().UnixMilli() - made
-	return nil, r.applyHint(r.sift(ms, made, age), age)
+	return r.applyHint(r.sift(ms, made, age), age)
 }
 
 // applyHint writes the mutations of a hint, which belong to one partition. The hint's age is given in milliseconds.
-func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
+func (r *Replica) applyHint(ms []request.Mutation, age int64) (unsynced.Sync, error) {
 	if len(ms) == 0 {
-		return nil
+		return nil, nil
 	}
 	if p := r.cluster.Placement(ms[0].Table); p == nil || ring.Has(p.Writers(ms[0].Token), r.self.ID) {
-		return unsynced.Wait(r.ApplyDecided(stuck.Hint, ms))
+		return r.ApplyDecided(stuck.Hint, ms)
 	}
 	// This node is no longer a replica of the partition. It stores the hint as a batch, which is replayed to the current replicas and
 	// expires when the hint would.
@@ -171,7 +171,7 @@ func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 	for _, m := range ms {
 		made = max(made, r.events.EmptiedAt(m.Table.ID)+1)
 	}
-	return unsynced.Wait(r.ApplyDecided(stuck.Hint, []request.Mutation{r.batchRow(coordinator.KeptBatch{
+	return r.ApplyDecided(stuck.Hint, []request.Mutation{r.batchRow(coordinator.KeptBatch{
 		ID: r.env.NewID(), Made: time.UnixMilli(made), At: time.UnixMilli(r.clock.Trusted().UnixMilli() - age), Record: request.EncodeMutations(nil, ms),
-	})}))
+	})})
 }

@@ -47,7 +47,7 @@ func (r *Replica) current(q *messaging.Request) error {
 
 // Serve answers the requests of other nodes.
 func (r *Replica) Serve(p Peers) {
-	handle := func(v messaging.Verb, f func(q *messaging.Request) ([]byte, error)) {
+	spawn := func(v messaging.Verb, f messaging.Handler) {
 		p.Net.Handle(v, func(q *messaging.Request, reply func([]byte, error)) {
 			if reply == nil {
 				reply = func([]byte, error) {}
@@ -57,18 +57,27 @@ func (r *Replica) Serve(p Peers) {
 					reply(nil, err)
 					return
 				}
-				p.Spawn(func() {
-					b, err := f(q)
-					reply(b, cmp.Or(err, r.current(q)))
-				})
+				p.Spawn(func() { f(q, reply) })
 			})
+		})
+	}
+	handle := func(v messaging.Verb, f func(q *messaging.Request) ([]byte, error)) {
+		spawn(v, func(q *messaging.Request, reply func([]byte, error)) {
+			b, err := f(q)
+			reply(b, cmp.Or(err, r.current(q)))
+		})
+	}
+	handleHint := func(v messaging.Verb, take func(q *messaging.Request) (unsynced.Sync, error)) {
+		spawn(v, func(q *messaging.Request, reply func([]byte, error)) {
+			s, err := take(q)
+			unsynced.Then(s, cmp.Or(err, r.current(q)), func(err error) { reply(nil, err) })
 		})
 	}
 	r.serveVotes(p)
 	p.Net.Handle(messaging.Write, r.serveWrite(p, ""))
 	p.Net.Handle(messaging.ReadRepair, r.serveWrite(p, stuck.BatchOrRepair))
-	handle(messaging.Hint, r.takeLegacyHint)
-	handle(messaging.SiftedHint, r.takeHint)
+	handleHint(messaging.Hint, r.takeLegacyHint)
+	handleHint(messaging.SiftedHint, r.takeHint)
 	handle(messaging.BatchStore, func(q *messaging.Request) ([]byte, error) {
 		if len(q.Body) < len(schema.UUID{}) {
 			return nil, errEmpty
