@@ -142,7 +142,10 @@ func TestLogins(t *testing.T) {
 	said += insist(t, to, "copy") + migrate(t, to, mirror...) + insist(t, to, "verify") + migrate(t, to, "status", "--json")
 	backup, err := start.Command("backup", dir+"/backup", "--host", to.Admin(0))
 	must(t, err)
-	must(t, backup.Run())
+	const partial = 3 // the source still serves the keyspace
+	if err := backup.Run(); backup.ProcessState.ExitCode() != partial {
+		t.Fatal("helenus backup:", err)
+	}
 	nodetool(t, to, 0, "snapshot")
 	if files := append(filesWith(t, to.Dir(0), secret), filesWith(t, dir+"/backup", secret)...); !slices.Equal(files, []string{"origin.login"}) || strings.Contains(said, secret) {
 		t.Errorf("the password is in %v, or in:\n%s", files, said)

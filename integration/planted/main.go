@@ -68,7 +68,7 @@ var bugs = []bug{
 	{"a list of keys begins again with its last partition", coordinator + "scan.go", "s.keys[covered:], nil,", "s.keys[min(covered, 1):], nil,", replica, "TestRows"},
 	{"a block goes on where a replica's answer has ended", coordinator + "join.go", "case c.Short():", "case c.Err() != nil:", replica, "TestRows"},
 	{"a row that one replica finds is not read again", coordinator + "join.go", "p.Doubted || !answer.Shows(part, p)", "part != nil && !answer.Shows(part, p)", replica, "TestRows"},
-	{"a wide read does not wait for all its pieces", coordinator + "gather.go", "g.pieces[g.met].good >= g.need {", "g.pieces[g.met].good > 0 {", replica, "TestRows"},
+	{"a wide read does not wait for all its pieces", coordinator + "gather.go", "g.pieces[g.met].good >= g.need &&", "g.pieces[g.met].good > 0 &&", replica, "TestRows"},
 	{"rows that a replica did not reach count as read", "storage/answer/merge.go",
 		"if p == nil || p.Whole {", "if p == nil || len(parts) > 1 {", replica, "TestRows"},
 	{"the older deletion wins", "storage/row/reconcile.go", "if e.Supersedes(d) {", "if d.Supersedes(e) && !e.IsLive() {", replica, "TestRows"},
