@@ -46,7 +46,9 @@ func TestSearchesObeyTheirLevel(t *testing.T) {
 		for absent, change := range []func(id int) string{
 			func(id int) string { return fmt.Sprintf("DELETE FROM ks.t WHERE k = %d AND c = %d", id%2, id) },
 			func(id int) string { return put(id, 200+id) },
-			func(id int) string { return fmt.Sprintf("UPDATE ks.t SET v = null, body = 'dog' WHERE k = %d AND c = %d", id%2, id) },
+			func(id int) string {
+				return fmt.Sprintf("UPDATE ks.t SET v = null, body = 'dog' WHERE k = %d AND c = %d", id%2, id)
+			},
 		} {
 			s.Nodes[absent].Heal()
 			check(t, s.Nodes[absent].Kill())

@@ -188,7 +188,7 @@ func (c *Conn) failWrite(out *wire.Output, w *heldWrite, cause error) {
 		e = effect.Answer(cql.Serverf("the commit log cannot be synced"), addrPort(c.net.LocalAddr()))
 	}
 	w.Ended(e)
-	c.srv.noteFailure(e)
+	_ = c.srv.noteFailure(e) // no other error may replace that of an applied write
 	f := Failure{Version: c.Version(), Err: e, Subject: w.subject}
 	out.End(c.appendError(out.Begin(), f), wire.Header{Version: f.Version, Response: true, Stream: w.stream, Opcode: wire.OpError}, nil)
 }

@@ -3,6 +3,8 @@ package coordinator
 import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
 )
 
 // A range can change its replicas without a copy. Until the former replicas have delivered their rows, no quorum of the new replicas need
@@ -60,5 +62,19 @@ func (g *gather) takeDebtorLocked(x *call) {
 		acks := Acks{Consistency: g.cl, Need: g.need + 1, received: g.pieces[g.end].good}
 		acks.Fail(x.to, failure(x.to, x.err))
 		g.err = acks.ReadFailure(g.pieces[g.end].good > 0)
+	}
+}
+
+// isOwed reports whether the partition of a Paxos round has a debtor.
+func (r *round) isOwed() bool {
+	return r.p.HasDebtors() && len(r.p.Debtors(r.c.token(r.rd.Keys[0]))) > 0
+}
+
+// readBlock reads one block of a Paxos round's partition from a quorum of the replicas, and from the debtors.
+func (r *round) readBlock(rd *request.Read, done func(*answer.Answer, error)) {
+	if level := ring.QuorumOf(r.serial); r.isOwed() {
+		r.c.startGather(r.ctx, r.p, rd, level, false, func(o fetched) { done(o.block, o.err) })
+	} else {
+		r.c.startBlock(r.ctx, r.p, rd, r.replicas, level, done)
 	}
 }

@@ -325,7 +325,7 @@ func (r *round) readNext(rows *Collection) {
 		r.fail(r.timeout(0))
 		return
 	}
-	r.c.startBlock(r.ctx, r.p, rows.Next(), r.replicas, ring.QuorumOf(r.serial), func(a *answer.Answer, err error) {
+	r.readBlock(rows.Next(), func(a *answer.Answer, err error) {
 		if err == nil && !r.reading {
 			err = rows.Add(a)
 			a = rows.Answer

@@ -13,8 +13,7 @@ import (
 // requires two things. First, all voters must know the verb PaxosRead. Second, a majority of the voters must be enough for a quorum read,
 // which is not the case while data move between nodes or are owed. Source: org.apache.cassandra.service.paxos.PaxosPrepare.
 func (r *round) isShort() bool {
-	return !r.unanimous && !r.voterLacksPaxosRead && r.c.cluster.PeersSupport(feature.PaxosRead) && r.p.Other() == nil &&
-		(!r.p.HasDebtors() || len(r.p.Debtors(r.c.token(r.rd.Keys[0]))) == 0) &&
+	return !r.unanimous && !r.voterLacksPaxosRead && r.c.cluster.PeersSupport(feature.PaxosRead) && r.p.Other() == nil && !r.isOwed() &&
 		r.p.BlockFor(ring.QuorumOf(r.serial), r.c.self.DC) <= r.electorate.Majority
 }
 

@@ -82,6 +82,7 @@ func TestOwedRows(t *testing.T) {
 			r.expect(1, cql.All, fmt.Sprint("SELECT * FROM k.by_key WHERE p = ", p))
 			r.expect(1, cql.Serial, fmt.Sprint("SELECT * FROM k.by_serial WHERE p = ", p))
 			r.Run(r.conn, fmt.Sprintf("INSERT INTO k.by_condition (p, v) VALUES (%d, 2) IF NOT EXISTS", p))
+			r.expect(0, cql.Serial, fmt.Sprint("SELECT * FROM k.by_serial WHERE p = ", rows+p))
 		}
 		r.expect(0, cql.All, "SELECT * FROM k.by_condition WHERE v = 2 ALLOW FILTERING")
 		r.expect(rows, cql.One, "SELECT * FROM k.by_key") // the reads have repaired the owners

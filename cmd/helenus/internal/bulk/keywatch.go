@@ -43,7 +43,7 @@ func newKeyWatch(columns []string) *keyWatch {
 // check returns an error if an earlier row has the key of this one, but other values.
 func (w *keyWatch) check(rec *rowfile.Record, from *input) error {
 	if rec.Problem != nil {
-		return nil
+		return nil //nolint:nilerr // the row is rejected for that problem, so it overwrites nothing
 	}
 	key, ok := w.keyOf(rec, from)
 	if !ok || key&w.ignored != 0 {

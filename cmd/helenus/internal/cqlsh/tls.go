@@ -67,7 +67,7 @@ func checkPublicName(c *tls.Config, host string, public *x509.CertPool) {
 			return nil
 		}
 		if _, err := leaf.Verify(x509.VerifyOptions{Roots: public, Intermediates: others}); err != nil {
-			return nil // the cluster's own authority has signed it
+			return nil //nolint:nilerr // the cluster's own authority has signed it
 		}
 		return fmt.Errorf("%w. An authority that this system trusts has signed it, so connect by a name that it has", misnamed)
 	}
