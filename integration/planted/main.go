@@ -260,7 +260,11 @@ func (b *bug) plant(with *builder, seeds int) (out, by string, err error) {
 // testEdited builds the tests of a package with the edits of a trial, and runs the tests that match a pattern. The parameter setting is added
 // to the environment of the tests.
 func testEdited(b *builder, trial, pkg, pattern, setting string) (out string, failed bool, err error) {
-	binary, err := b.build(trial, pkg, "test", "-c")
+	command := []string{"test", "-c"}
+	if pkg == sweepTests { // only with this tag does a wait for a slow disk let virtual time advance
+		command = append(command, "-tags", "invariants")
+	}
+	binary, err := b.build(trial, pkg, command...)
 	if err != nil {
 		return "", false, err
 	}
