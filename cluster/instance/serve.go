@@ -246,9 +246,9 @@ func hintOptions(h *config.Hints, v tuning.Values) hint.Options {
 	return o
 }
 
-// syncMode returns the mode of the commit log. A node in memory has nothing to gain from waiting for a sync.
+// syncMode returns the mode of the commit log. A node in memory has nothing to gain from waiting for a sync, so it waits only if asked to.
 func syncMode(cfg *config.Config, f *Options) storage.SyncMode {
-	if f.Memory {
+	if f.Memory && cfg.Given["commitlog_sync"] == "" {
 		return storage.SyncPeriodic
 	}
 	return map[string]storage.SyncMode{"periodic": storage.SyncPeriodic, "batch": storage.SyncBatch, "group": storage.SyncGroup}[cfg.CommitlogSync]

@@ -117,6 +117,10 @@ func (r *syncRig) cutPower(seed uint64) {
 			n.abandon(left[i])
 		}
 	}
+	// The start of an encrypted node waits for a sync under a lock, which would stop the time.
+	for _, d := range r.disks {
+		defer d.delay.Store(d.delay.Swap(0))
+	}
 	r.start()
 }
 
