@@ -93,7 +93,7 @@ func TestCalls(t *testing.T) {
 		{"start now", exitUsage, `unknown command "now"`},
 		{"start --port many", exitUsage, `--port: expected a whole number, not "many"`},
 		{"start --port 70000", exitConfig, "out of range"},
-		{"start --listen-address 0.0.0.0", exitConfig, "--insecure"},
+		{"start --port 0 --listen-address 0.0.0.0", exitConfig, "--insecure"},
 		{"start --memory --port 0 --admin-token-file nothing", exitLate, "nothing"},
 		{"start --config nowhere.yaml", exitConfig, "nowhere.yaml"},
 		{"bench", exitUsage, "name a workload"},
