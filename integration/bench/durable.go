@@ -152,11 +152,11 @@ func compareWrites(targets []*target, bin, dir, level string) error {
 // countSyncsInRow prints for how many syncs, one after another, each kind of write waits.
 func countSyncsInRow(bin, dir string) error {
 	twenty := func(kind, statement string) string {
-		text := "BEGIN " + kind + " BATCH "
+		var text strings.Builder
 		for k := range 20 {
-			text += fmt.Sprintf(statement, k)
+			fmt.Fprintf(&text, statement, k)
 		}
-		return text + "APPLY BATCH"
+		return "BEGIN " + kind + " BATCH " + text.String() + "APPLY BATCH"
 	}
 	writes := [][2]string{
 		{"a plain write", "INSERT INTO bench.t (k) VALUES (0)"},
