@@ -37,8 +37,9 @@ func newReplicas(t *testing.T, seed uint64) *replicas {
 	table.Options.GCGraceSeconds = 1 << 20
 	table.Options.Caching = map[string]string{"keys": "ALL", "rows_per_partition": []string{"ALL", "3"}[seed%2]}
 	x := &replicas{t: t, r: rand.New(rand.NewPCG(seed, 0)), table: table, now: time.Now().Unix()}
+	now := func() time.Time { return time.Unix(x.now, 0) } // no cell may expire between the flushes of two replicas
 	open := func() *Engine {
-		e, _ := mustOpen(t, []string{"d", ""}[x.r.IntN(2)], Options{FS: vfs.NewMem(), RowCacheSize: x.r.Int64N(2) << 20}, table)
+		e, _ := mustOpen(t, []string{"d", ""}[x.r.IntN(2)], Options{Compaction: CompactionOptions{Now: now}, FS: vfs.NewMem(), RowCacheSize: x.r.Int64N(2) << 20}, table)
 		t.Cleanup(func() { _ = e.Close() })
 		return e
 	}

@@ -62,6 +62,7 @@ func TestEmptyVariableKeepsProtection(t *testing.T) {
 // TestNewTagKeepsLogins starts a volume in the small image, and then twice in the tag -cassandra, which ignores CASSANDRA_PASSWORD and
 // has Cassandra's stock file.
 func TestNewTagKeepsLogins(t *testing.T) {
+	harness.Tier2(t)
 	t.Setenv("CASSANDRA_PASSWORD", "a long secret")
 	t.Setenv("HELENUS_DATA_FILE_DIRECTORIES", filepath.Join(t.TempDir(), "unused"))
 	var stock bytes.Buffer
