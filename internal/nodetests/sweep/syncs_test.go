@@ -109,6 +109,25 @@ func cutAfterEachKind(r *syncRig) {
 	}
 }
 
+// TestPowerCutKeepsSchemaChanges cuts the power of all nodes at the moment at which a change of the schema is answered.
+func TestPowerCutKeepsSchemaChanges(t *testing.T) {
+	onSyncRigs(t, []int{1, 3}, nil, func(r *syncRig) {
+		comment := " WITH comment = " + longText
+		for i, c := range []struct{ change, proof string }{
+			{"CREATE TABLE ks.made (k int PRIMARY KEY)" + comment, "SELECT k FROM ks.made"},
+			{"ALTER TABLE ks.made ADD v int", "SELECT v FROM ks.made"},
+			{"DROP TABLE ks.made", "CREATE TABLE ks.made (other int PRIMARY KEY)"},
+		} {
+			r.do(cql.One, c.change)
+			r.cutPower(uint64(i))
+			r.await("the change is still there", func() error {
+				_, err := r.nodes[0].query(cql.All, c.proof)
+				return err
+			})
+		}
+	})
+}
+
 // TestPowerCutKeepsHintsAtAny writes rows of which the only copy is a hint.
 func TestPowerCutKeepsHintsAtAny(t *testing.T) {
 	onSyncRigs(t, []int{3}, nil, func(r *syncRig) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/instance/localring"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
@@ -30,8 +31,8 @@ type bed struct {
 
 func newBed(t *testing.T, nodes int) *bed { return newBedWith(t, nodes, "") }
 
-func newBedWith(t *testing.T, nodes int, settings string) *bed {
-	b := &bed{Site: site.Start(t, nodes, "num_tokens: 4\n"+settings), dir: t.TempDir()}
+func newBedWith(t *testing.T, nodes int, settings string, changes ...func(*localring.Options)) *bed {
+	b := &bed{Site: site.Start(t, nodes, "num_tokens: 4\n"+settings, changes...), dir: t.TempDir()}
 	b.conn = b.Login("cassandra")
 	b.run(fmt.Sprintf("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': %d}", nodes))
 	return b
