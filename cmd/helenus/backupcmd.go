@@ -30,7 +30,7 @@ const (
 	maxJobs     = 16
 )
 
-// exitPartial is the exit code of a backup that is finished, but lacks rows. Repeating it at once would not help.
+// exitPartial is the exit code of a backup or a load that is finished, but lacks data. Repeating it at once would not help.
 const exitPartial = 3
 
 // storeCommand returns a command whose argument is the directory or bucket that holds the backups.

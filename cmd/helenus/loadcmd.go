@@ -77,7 +77,10 @@ func loadNode(cmd *cobra.Command, args []string, o loader.NodeOptions) error {
 	o.Progress = func(c loader.Counts) { fmt.Fprintf(o.Out, "%d partitions, %d rows\n", c.Partitions, c.Rows) }
 	ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
 	defer stop()
-	return loader.LoadNode(ctx, fsys, dirs[0], o)
+	if err = loader.LoadNode(ctx, fsys, dirs[0], o); errors.Is(err, loader.ErrDiffering) {
+		return exitCode(exitPartial)
+	}
+	return err
 }
 
 func load(cmd *cobra.Command, args []string, o loader.Options) error {

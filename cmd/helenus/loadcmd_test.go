@@ -103,6 +103,24 @@ func TestLoadNodeFolder(t *testing.T) {
 	}
 }
 
+func TestLoadOfDifferingCounterIsPartial(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	const create = "CREATE TABLE ks.c (k int PRIMARY KEY, n counter)"
+	from, to := newMachine(t), operate(t, t.TempDir())
+	from.up("CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", create, "UPDATE ks.c SET n = n + 1 WHERE k = 1")
+	from.servedNode.cmd.Process.Kill()
+	from.servedNode.cmd.Wait()
+	to.query(create)
+	to.query("UPDATE ks.c SET n = n + 5 WHERE k = 1")
+	args := []string{"sstable", "load", "--nodes", to.addr, "--only", "ks.c", from.data}
+	if code := run(args); code != exitPartial {
+		t.Errorf("the exit code is %d", code)
+	}
+	succeed(t, append(args, "--force")...)
+	succeed(t, args...)
+}
+
 // TestLoadGolden loads SSTables of Cassandra twice, and compares the rows with what its driver read.
 func TestLoadGolden(t *testing.T) {
 	harness.Tier2(t)

@@ -31,6 +31,9 @@ type NodeOptions struct {
 	Out io.Writer
 }
 
+// ErrDiffering says that LoadNode has loaded everything but some counters or lists, whose values in the cluster may or may not be newer.
+var ErrDiffering = errors.New("counters or lists differ from those in the cluster, and were left out")
+
 // nodeLoad is the state of one call of LoadNode.
 type nodeLoad struct {
 	NodeOptions
@@ -40,12 +43,14 @@ type nodeLoad struct {
 	related bool
 	// These fields count the tables that were loaded, and the lines that report an omission or a failure.
 	loaded, omissions, failures int
+	// differs is true if a counter or a list was left out.
+	differs bool
 }
 
 // LoadNode writes the rows of a stopped Helenus node into a cluster: those of all its tables and its roles, whether they are in SSTables,
 // in the commit log or in hints. The cluster updates its views and indexes itself. The data folder dir is only read. If a file cannot be
 // read or a table cannot be written, LoadNode loads the rest and then returns an error. So it does for a table in which deleted
-// rows could come back. What else it leaves out on purpose is no error.
+// rows could come back. It returns ErrDiffering if only counters or lists are missing. What else it leaves out on purpose is no error.
 func LoadNode(ctx context.Context, fsys vfs.FS, dir string, o NodeOptions) (err error) {
 	l := &nodeLoad{NodeOptions: o}
 	if l.node, err = node.ReadStoppedNode(fsys, dir, o.Directories); err != nil {
@@ -79,6 +84,9 @@ func LoadNode(ctx context.Context, fsys vfs.FS, dir string, o NodeOptions) (err 
 		fmt.Fprintf(l.Out, "Loaded %d tables. Keep %s if you need what was left out\n", l.loaded, dir)
 	default:
 		fmt.Fprintf(l.Out, "Loaded %d tables from %s. Nothing of them was left out\n", l.loaded, dir)
+	}
+	if l.differs {
+		return ErrDiffering
 	}
 	return nil
 }
@@ -193,6 +201,7 @@ func (l *nodeLoad) loadTable(ctx context.Context, t *schema.Table) {
 	if n := care.older.Load(); n > 0 {
 		l.omit("%d writes to %s, whose timestamps precede its last TRUNCATE. To load them, add --only %[2]s --force", n, name)
 	}
+	l.differs = l.differs || care.differing.Load() > 0
 	if n := care.differing.Load(); n > 0 && t.Counter {
 		l.omit("%d counters of %s, which have another value in the cluster. To set them to their values in the folder, add --only %[2]s --force", n, name)
 	} else if n > 0 {

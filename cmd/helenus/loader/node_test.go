@@ -229,6 +229,8 @@ func TestLaterChangesStay(t *testing.T) {
 			"newer": "{k: 1, v: 2}", "remade": "", "truncated": "", "early": "{k: 2, v: 2}", "readded": "{k: 1, v: null}", "txn": "{k: 1, v: 2}",
 			"n": "{k: 1, n: 6}", "l": "{k: 1, l: [2]}",
 		})
+		r.load(disk, NodeOptions{Only: []string{"k.l"}}, ErrDiffering.Error())
+		r.load(disk, NodeOptions{Only: []string{"k.truncated"}}, "if you need what was left out\n<nil>")
 		r.load(disk, NodeOptions{Only: []string{"k.typo"}}, "no table to load for k.typo")
 		r.load(disk, NodeOptions{Only: []string{"k"}, Force: true}, "if you need what was left out")
 		r.expect(map[string]string{"remade": "{k: 1, v: 1}", "truncated": "{k: 1, v: 1}", "early": "{k: 2, v: 2}", "n": "{k: 1, n: 1}", "l": "{k: 1, l: [2, 1]}"})

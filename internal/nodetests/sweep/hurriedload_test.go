@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"errors"
 	"maps"
 	"path"
 	"regexp"
@@ -32,6 +33,9 @@ func loadFolder(stopped, target *node) (string, error) {
 	}
 	if o.Force && len(o.Only) == out.Count("Failed:") {
 		err = loader.LoadNode(harness.Context(target.rig.t), stopped.disk, dataDir, o)
+	}
+	if errors.Is(err, loader.ErrDiffering) { // the operator keeps the cluster's values
+		err = nil
 	}
 	return out.String(), err
 }
