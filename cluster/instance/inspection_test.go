@@ -146,11 +146,13 @@ func TestSharedSettings(t *testing.T) {
 			if number == 2 {
 				check(t, c.SetByName(map[string]string{
 					"authenticator": "PasswordAuthenticator", "cql_dialect": "6.0", "max_hint_window": "180m", "max_mutation_size": "1MiB", "default_keyspace_rf": "2",
+					"default_compaction": "{class_name: UnifiedCompactionStrategy}",
 				}, nil))
 			}
 		}))
 		found := fmt.Sprint(s.awaitUnsafe("logins permissions node-port roles disk settings"))
 		contains(t, found, "authenticator is AllowAllAuthenticator on 127.0.0.1; PasswordAuthenticator on 127.0.0.2", "cql_dialect is", "max_mutation_size is", "default_keyspace_rf is")
+		contains(t, found, "default_compaction is SizeTieredCompactionStrategy on 127.0.0.1; UnifiedCompactionStrategy on 127.0.0.2")
 		if strings.Contains(found, "max_hint_window") {
 			t.Errorf("180m differs from 3h: %s", found)
 		}
