@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -27,6 +28,12 @@ func cassandra(args []string) int {
 		return run(append([]string{"cassandra"}, args...))
 	}
 	args = append([]string{"cassandra", "--" + entryFlag}, args...)
+	ctx := context.Background()
+	if os.Getpid() == 1 { // a container may be stopped at once, and Go would then exit with 2
+		var stop func()
+		ctx, stop = signal.NotifyContext(ctx, endings()...)
+		defer stop()
+	}
 	if kind.Traits().HasModel {
 		defer outliveSignals()()
 	}
@@ -34,7 +41,7 @@ func cassandra(args []string) int {
 		fmt.Fprintf(os.Stderr, "helenus: %v%s\n", err, containerAdvice(args, err))
 		return 1
 	}
-	return run(args)
+	return runWith(ctx, args)
 }
 
 // logOutput returns where a node logs. Scripts search the stdout of Cassandra's images.

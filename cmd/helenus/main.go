@@ -2,6 +2,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -29,7 +30,10 @@ func main() {
 }
 
 // run carries out one call and returns its exit code.
-func run(args []string) int {
+func run(args []string) int { return runWith(context.Background(), args) }
+
+// runWith is run with a context, whose end stops a node.
+func runWith(ctx context.Context, args []string) int {
 	root := &cobra.Command{
 		Use:           "helenus",
 		Short:         "Apache Cassandra as one binary",
@@ -57,7 +61,7 @@ func run(args []string) int {
 		return printVersionLine()
 	}
 	root.SetArgs(folderNamedAsStep(longPassword(args)))
-	cmd, err := root.ExecuteC()
+	cmd, err := root.ExecuteContextC(ctx)
 	if err = withKeyAdvice(cmd, err); err == nil {
 		return 0
 	}

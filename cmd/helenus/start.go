@@ -40,6 +40,7 @@ type startFlags struct {
 	warnings []string
 	// image is the kind of container image whose node the program runs, or "".
 	image      image.Kind
+	strangers  []string           // the result of image.Kind.Strangers
 	startupCQL string             // statements to run before the init files
 	manager    *management.Server // nil unless cass-operator runs the node
 }
@@ -145,9 +146,12 @@ func nodeCommand(f *startFlags) *cobra.Command {
 }
 
 // handOver gives the volumes of a container to the node's user, unless the node would refuse to start.
-func handOver(ctx context.Context, cmd *cobra.Command, f *startFlags) error {
+func handOver(ctx context.Context, cmd *cobra.Command, f *startFlags) (err error) {
+	if f.strangers, err = f.image.Strangers(); err != nil {
+		return err
+	}
 	var cfg *config.Config
-	err := f.image.HandOver(func() (err error) {
+	err = f.image.HandOver(func() (err error) {
 		if cfg, err = finalConfig(cmd, f, slog.New(slog.DiscardHandler)); err != nil {
 			return err
 		}
@@ -232,7 +236,7 @@ func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slo
 	if f.configFile != "" {
 		dir = filepath.Dir(f.configFile)
 	}
-	folder, err := container.FindData(f.Memory, f.rejoin)
+	folder, err := container.FindData(f.Memory, f.rejoin, f.strangers)
 	if err != nil {
 		return nil, err
 	}

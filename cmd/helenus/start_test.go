@@ -205,7 +205,7 @@ func TestStart(t *testing.T) {
 		}
 	}
 	again := command(t, "start", "--port", "0", "--cluster-name", "Other", "--data-dir", filepath.Join(cmd.Dir, "helenus-data"))
-	if out, err := again.CombinedOutput(); err == nil || !strings.Contains(string(out), `saved cluster name "Mine" does not match configured name "Other"`) {
+	if out, err := again.CombinedOutput(); err == nil || !strings.Contains(string(out), `saved cluster name "Mine" does not match configured name "Other". A cluster keeps its name, so set cluster_name to the saved one`) {
 		t.Errorf("another cluster name: %v\n%s", err, out)
 	}
 }

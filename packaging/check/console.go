@@ -17,7 +17,8 @@ func console(e *engine) error {
 	if line == nil {
 		return errors.Join(errors.New("the page has no line that publishes the console"), err)
 	}
-	c, err := e.run(spec{env: line[1:3], command: []string{"sh", "-c", line[4]}})
+	s := spec{env: line[1:3], command: []string{"sh", "-c", line[4]}}
+	c, err := e.run(s)
 	if err != nil {
 		return err
 	}
@@ -25,7 +26,14 @@ func console(e *engine) error {
 		return err
 	}
 	token, err := c.exec("cat", line[3])
-	return errors.Join(err, c.prints("UN", "nodetool", "status"), answers(http.MethodGet, "/", "", http.StatusOK),
+	if err := errors.Join(err, e.stopAll()); err != nil {
+		return err
+	}
+	s.root = c.root // the token must outlast a restart
+	if c, err = e.run(s); err != nil {
+		return err
+	}
+	return errors.Join(c.await("", "/ready-probe.sh"), c.prints("UN", "nodetool", "status"), answers(http.MethodGet, "/", "", http.StatusOK),
 		answers(http.MethodPost, "/console/node", "", http.StatusUnauthorized),
 		answers(http.MethodPost, "/console/node", strings.TrimSpace(token), http.StatusOK))
 }

@@ -68,6 +68,9 @@ func (c changes) cases() map[string][]use {
 				shell("not loaded; logged 'data.old holds another database'; test ! -L "+home+"/data/commitlog")),
 			steps("clutter in Cassandra's folder", small.at("/bitnami").having(map[string]string{home + "/data/.gitkeep": ""}).serve,
 				shell("not logged 'has data'; not logged 'has none'; test -e /bitnami/cassandra/data/data/metadata.log")),
+			steps("another service's closed folder", small.at("/bitnami").offline("mkdir -m 700 /bitnami/data; touch /bitnami/data/PG_VERSION; chown -R 1001 /bitnami/data"),
+				small.at("/bitnami").as("1234").refuses("If that folder is another program's, set HELENUS_DATA_DIR"),
+				small.at("/bitnami").serveAtOnce, shell("not logged /bitnami/data; [ $(stat -c %u /bitnami/data) = 1001 ]")),
 			steps("a second node in a folder of its own", small.serve, fill, small.with("HELENUS_DATA_DIR="+home+"/two").serve, shell("not loaded")),
 			steps("a chosen folder above the data", small.serve, fill, small.with("HELENUS_DATA_DIR="+home).serve, hasRows),
 			steps("a copy of the data folder alone", small.serve, fill, small.offline("cd "+home+"; mkdir far; cp -a data far; rm -r data"),
@@ -100,6 +103,8 @@ func (c changes) cases() map[string][]use {
 			steps("unreadable_volume_counts_as_empty", small.old().serve, fill, bitnami.at(home).serve, hasRows),
 			steps("moved_volume_gets_second_database", official.serve, fill, bitnami.as("0").serve, hasRows),
 			steps("bitnami_leaves_mounted_volume_unused", bitnami.at(home).serve, fill, bitnami.at(home).serve, hasRows),
+			// An engine gives a new volume the owner and the mode of the image's folder.
+			steps("a backup by the image's user", bitnami.serve, fill, shell("helenus backup /backups")),
 			steps("a volume with other files", bitnami.at(home).offline("touch "+home+"/notes"), bitnami.at(home).serve,
 				shell("logged 'the volume at "+home+" is unused'")),
 			steps("import_advice_is_a_dead_end", unpackCassandra, bitnami.at("/bitnami/cassandra/data").serve, imported),

@@ -112,7 +112,7 @@ func (s Source) Bitnami(stock string) ([]archive.Entry, error) {
 	t := s.common("bitnami")
 	t.tools(bitnamiHome)
 	t.folder(0o775, 0, "/opt/bitnami", bitnamiHome+"/conf", bitnamiHome+"/conf.default", bitnamiHome+"/logs", bitnamiHome+"/tmp",
-		"/bitnami/cassandra", "/bitnami/cassandra/conf", "/docker-entrypoint-initdb.d", "/.cassandra")
+		"/bitnami/cassandra", "/bitnami/cassandra/conf", "/docker-entrypoint-initdb.d", "/.cassandra", "/backups")
 	// Users copy this file out of a container and mount it again. The copy must still ask for logins, and serve other machines.
 	stock = strings.NewReplacer(
 		"\ncluster_name: 'Test Cluster'", "\ncluster_name: 'My Cluster'", "\nnum_tokens: 16", "\nnum_tokens: 256",

@@ -20,19 +20,13 @@ type Folder struct {
 }
 
 // FindData sets the data folder of an image's node, once all sources of settings are applied. Unless the node must keep all its files
-// together, a volume at Cassandra's place for the commit log counts as a setting.
-func (v *Variables) FindData(inMemory, together bool) (Folder, error) {
+// together, a volume at Cassandra's place for the commit log counts as a setting. The last parameter is the result of Kind.Strangers.
+func (v *Variables) FindData(inMemory, together bool, strangers []string) (Folder, error) {
 	v.chooseData()
 	if v.kind == "" || inMemory {
 		return Folder{founder: v.kind}, nil
 	}
-	s := volume.Search{Dir: vfs.Slashed(v.cfg.DataDir), Fixed: v.overridden["data_file_directories"]}
-	// The official image ignores these variables, but another tag may have obeyed them.
-	for name, below := range map[string]string{"DATA_DIR": "", "VOLUME_DIR": "/data"} {
-		if dir := os.Getenv(Prefix + name); dir != "" {
-			s.More = append(s.More, dir+below)
-		}
-	}
+	s := volume.Search{Dir: vfs.Slashed(v.cfg.DataDir), Fixed: v.overridden["data_file_directories"], More: namedVolumes(), Strangers: strangers}
 	dir, warnings, err := volume.Find(s)
 	if err != nil {
 		return Folder{}, err
@@ -44,6 +38,27 @@ func (v *Variables) FindData(inMemory, together bool) (Folder, error) {
 		v.cfg.CommitlogDir = volume.ChosenLog(path.Clean(dir))
 	}
 	return Folder{Kind(volume.Founder(dir, string(v.kind))), node.SavedIdentity(vfs.OS{}, dir)}, nil
+}
+
+// namedVolumes returns the folders for data that Bitnami's variables name. The official image ignores them, but another tag may have obeyed them.
+func namedVolumes() (list []string) {
+	for name, below := range map[string]string{"DATA_DIR": "", "VOLUME_DIR": "/data"} {
+		if dir := os.Getenv(Prefix + name); dir != "" {
+			list = append(list, dir+below)
+		}
+	}
+	return list
+}
+
+// Strangers returns the places for data that hold no database, such as the folders of other programs. Before HandOver it looks as root.
+func (k Kind) Strangers() (list []string, err error) {
+	if k != "" {
+		err = AsRoot(func() error {
+			list = volume.Strangers(namedVolumes())
+			return nil
+		})
+	}
+	return list, err
 }
 
 // chooseData decides between the data folder of cassandra.yaml and that of CASSANDRA_DATA_DIR. The first case that applies wins.

@@ -36,6 +36,8 @@ type Search struct {
 	Fixed bool
 	// More lists further paths at which a volume may be mounted.
 	More []string
+	// Strangers lists the places that root has found without a database. The node's user may be unable to look into them.
+	Strangers []string
 }
 
 // Find returns the data folder that the node must use, and changes nothing. That is s.Dir, unless the node would found a database in one of
@@ -43,6 +45,7 @@ type Search struct {
 func Find(s Search) (dir string, warnings []string, err error) {
 	dir = s.Dir
 	found := survey(slices.Concat(mountPaths, s.More))
+	found.closed = slices.DeleteFunc(found.closed, func(dir string) bool { return slices.Contains(s.Strangers, dir) })
 	if !s.Fixed && slices.Contains(usual, path.Clean(dir)) {
 		if dir, err = found.choose(path.Clean(dir)); err != nil {
 			return "", nil, err
@@ -70,6 +73,22 @@ func Find(s Search) (dir string, warnings []string, err error) {
 			dir, idle, path.Dir(dir)))
 	}
 	return dir, warnings, checkLink(path.Clean(dir))
+}
+
+// Strangers returns the places for a data folder that exist, and have no database in them or below. A process that may read all folders calls
+// it on behalf of a later Find. The parameter is that of Search.More.
+func Strangers(more []string) (list []string) {
+	found := survey(slices.Concat(mountPaths, more))
+	known := slices.Concat(found.nodes, found.aside, found.closed, found.cassandra)
+	for _, volume := range mountPaths {
+		for _, inside := range insides {
+			dir := path.Join(volume, inside)
+			if exists(dir) && !slices.ContainsFunc(known, func(other string) bool { return vfs.Contains(vfs.OS{}, dir, other) }) {
+				list = append(list, dir)
+			}
+		}
+	}
+	return list
 }
 
 // usualIn returns the data folder for a volume at one of mountPaths.
@@ -189,13 +208,13 @@ func refuseClosed(own string, closed ...string) error {
 			all = append(all, log)
 		}
 	}
-	instead := ""
+	run := "Run"
 	if !vfs.Contains(vfs.OS{}, closed[0], own) {
-		instead = "\nTo begin a new database instead, set HELENUS_DATA_DIR=" + own
+		run = "If that folder is another program's, set HELENUS_DATA_DIR=" + own + " to begin a new database. Otherwise run"
 	}
-	return fmt.Errorf("%s may hold a database, but belongs to another user: %w. The node runs with uid %d and gid %d. Run this once in a container "+
-		"with the same volumes and --user root, and start the node again:\n  chown -R %[3]d:%[4]d %[5]s%s", closed[0], fs.ErrPermission, os.Getuid(),
-		os.Getgid(), strings.Join(all, " "), instead)
+	return fmt.Errorf("%s may hold a database, but belongs to another user: %w. The node runs with uid %d and gid %d. %s this once in a container "+
+		"with the same volumes and --user root, and start the node again:\n  chown -R %[3]d:%[4]d %[6]s", closed[0], fs.ErrPermission, os.Getuid(),
+		os.Getgid(), run, strings.Join(all, " "))
 }
 
 // closedAbove returns the highest folder on the way to dir that keeps this process from looking into dir, or "".
