@@ -261,7 +261,7 @@ func (b *bug) plant(with *builder, seeds int) (out, by string, err error) {
 // to the environment of the tests.
 func testEdited(b *builder, trial, pkg, pattern, setting string) (out string, failed bool, err error) {
 	command := []string{"test", "-c"}
-	if pkg == sweepTests { // only with this tag does a wait for a slow disk let virtual time advance
+	if pkg == sweepTests || pkg == bulkTests { // only with this tag does a wait for a slow disk let virtual time advance
 		command = append(command, "-tags", "invariants")
 	}
 	binary, err := b.build(trial, pkg, command...)

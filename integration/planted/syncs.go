@@ -3,6 +3,7 @@ package main
 const (
 	replicaFiles = "cluster/requests/replica/"
 	sweepTests   = "./internal/nodetests/sweep"
+	bulkTests    = "./cmd/helenus/internal/bulk"
 	eachKind     = "TestPowerCutKeepsEachKindOfWrite"
 )
 
@@ -17,9 +18,9 @@ var syncBugs = []bug{
 	{"syncs: a batch is answered at once", coordinator + "write.go", "l.endAfterSync()", "if l.w != nil { l.w.end(c.self, nil) }", sweepTests, eachKind},
 	{"syncs: a write with a view is answered at once", "storage/views.go", "\treturn commit, err\n}\n\nconst leftOutOfView", "\treturn Commit{}, err\n}\n\nconst leftOutOfView", sweepTests, eachKind},
 	{"syncs: a single node answers a transaction at once", "cluster/requests/transaction/alone.go", "return commit.Wait()", "_ = commit; return nil", sweepTests, eachKind},
-	{"syncs: the rows of a load are answered at once", "planner/session/execute.go", "case k.unsynced.Sync != nil:", "case k == nil:", "./cmd/helenus/internal/bulk", "TestPowerCutKeepsLoadedRows"},
+	{"syncs: the rows of a load are answered at once", "planner/session/execute.go", "case k.unsynced.Sync != nil:", "case k == nil:", bulkTests, "TestPowerCutKeepsLoadedRows"},
 	{"syncs: a change of the schema is answered at once", "storage/commitlog/journal.go",
-		"j.end)\n\tif err == nil {", "j.end)\n\tif j == nil {", sweepTests, "TestPowerCutKeepsSchemaChanges"},
+		"b, j.end)\n\tif err == nil {", "b, j.end)\n\tif j == nil {", sweepTests, "TestPowerCutKeepsSchemaChanges"},
 	{"syncs: a buffered hint meets ANY", coordinator + "write.go", "|| !w.savesHints", "|| w != nil", sweepTests, "TestPowerCutKeepsHintsAtAny"},
 	{"syncs: a serial read returns unsynced rows", coordinator + "syncedrows.go", "err != nil || s.synced", "s != nil", sweepTests, "TestWhatWasReadSurvives"},
 	{"syncs: a read returns rows that a kill loses", "storage/commitlog/log.go",
