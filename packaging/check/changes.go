@@ -132,7 +132,8 @@ func (v *testVolume) try(b box) (ready bool, err error) {
 	}
 	v.refusals++
 	after, err := v.files()
-	if err == nil && after != before && b.version == "" {
+	// Only a node that has opened its folder, and given up its log as it was told, can see that its roles are gone.
+	if err == nil && after != before && b.version == "" && !strings.Contains(v.c.logs(), "it has no role left") {
 		err = fmt.Errorf("a refused start has changed the files from\n%s\nto\n%s", before, after)
 	}
 	return false, err

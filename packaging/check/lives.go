@@ -184,7 +184,7 @@ func (l *life) start(b box, restored *savedFolder) error {
 // serve starts a node, follows its advice, and compares its rows. It returns the box that has served.
 func (l *life) serve(b box, copied *savedFolder) (box, error) {
 	givenUp := false
-	for range 4 {
+	for range 5 {
 		ready, err := l.try(b)
 		switch {
 		case err != nil:

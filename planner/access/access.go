@@ -123,6 +123,11 @@ const (
 var errDefaultPassword = cql.Invalidf("the role cassandra has its default password: change it (ALTER ROLE cassandra WITH PASSWORD = '..') " +
 	"while the node listens on loopback only, or set superuser_password")
 
+// errRolesLost is returned if nobody could log in, and the settings do not say which password the superuser had.
+var errRolesLost = cql.Invalidf("the node keeps the logins of its last start, but it has no role left, so nobody could log in. Start it once with " +
+	"a password in HELENUS_SUPERUSER_PASSWORD. For the role cassandra with the password cassandra instead, start it once with:\n" +
+	"  HELENUS_AUTHENTICATOR=PasswordAuthenticator")
+
 // EnsureSuperuser creates the default account if there are no roles. It returns an error if this account has its default password, unless
 // the parameter "loopback" is true. The caller passes true if clients can connect only from this machine, or if the operator has allowed
 // the default password.
@@ -155,13 +160,16 @@ func (m *Manager) ensureSuperuser(ctx context.Context, loopback bool, timestamp 
 		return err
 	}
 	// The first role can seem to be missing just after a new node has taken its range. The default account must not take its place.
-	if !ok && (m.o.First.isOwn() || m.o.First.Exists) {
+	if first := m.o.First; !ok && (first.isOwn() || first.Exists && !first.Alone) {
 		return nil
 	}
 	if !ok {
 		rows, err := m.own.ask(ctx, "SELECT role FROM system_auth.roles LIMIT 1")
 		if err != nil || len(rows) > 0 {
 			return err
+		}
+		if m.o.First.Exists {
+			return errRolesLost
 		}
 	}
 	if (!ok || r.SaltedHash == defaultPasswordHash) && !loopback {

@@ -14,6 +14,8 @@ type FirstRole struct {
 	Name, Password string
 	// Exists says that the cluster had logins before, with settings that this node lacks. The node then never creates the default account.
 	Exists bool
+	// Alone says that the cluster has no other node, so that a role which this node lacks is gone.
+	Alone bool
 }
 
 // idleTimestamp is the timestamp of a default account that a node without logins has created. It is below that of every other role, so a

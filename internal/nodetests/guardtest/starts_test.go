@@ -108,6 +108,25 @@ func TestKeptLoginsOutlastEncryption(t *testing.T) {
 	})
 }
 
+// TestKeptLoginsNeedARole loses the only role together with the commit log. The default account must not appear unasked in its place.
+func TestKeptLoginsNeedARole(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		m, password := newMachine(t, 1), variables("superuser_password", "a long secret")
+		m.start(m, password).kill()
+		names, err := m.disk.List("data/commitlog")
+		must(t, err)
+		for _, name := range names {
+			must(t, m.disk.Remove("data/commitlog/"+name))
+		}
+		for range 2 {
+			m.refuses(m, settings{}, "HELENUS_SUPERUSER_PASSWORD")
+		}
+		if m.start(m, password).stop().start(m, settings{}).isOpen() {
+			t.Error("the logins are off")
+		}
+	})
+}
+
 // onDisk makes a node count as one that keeps its data.
 func onDisk(_ *config.Config, o *instance.Options) { o.Memory = false }
 
