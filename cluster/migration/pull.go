@@ -94,8 +94,12 @@ func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guess
 				change(nil, &added[i])
 			}
 		} else { // the origin was just sent all our elements, so any element that it still lacks was deleted there
+			byValue := map[string][]row.Cell{}
+			for _, c := range cellsOf(theirs, col) {
+				byValue[string(c.Value)] = append(byValue[string(c.Value)], c)
+			}
 			for _, c := range cellsOf(ours, col) {
-				if !slices.ContainsFunc(cellsOf(theirs, col), func(x row.Cell) bool { return m.same(col, &c, &x) }) {
+				if !slices.ContainsFunc(byValue[string(c.Value)], func(x row.Cell) bool { return m.same(col, &c, &x) }) {
 					change(&c, nil)
 				}
 			}

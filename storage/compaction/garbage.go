@@ -1,6 +1,8 @@
 package compaction
 
 import (
+	"sort"
+
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
@@ -232,7 +234,7 @@ func (g *garbageRows) row(x, by *row.Row, over row.Deletion) *row.Row {
 	}
 	for i := range x.Cells {
 		c := &x.Cells[i]
-		if complexOf(by, c.Column, over).Deletes(c.Timestamp) || g.cells && !g.layout.Counter && replaced(by, c) {
+		if complexOf(by, c.Column, over).Deletes(c.Timestamp) || g.cells && !g.layout.Counter && replaced(g.layout, by, c) {
 			continue
 		}
 		out.Cells = append(out.Cells, *c)
@@ -258,17 +260,12 @@ func complexOf(by *row.Row, column schema.ColumnID, over row.Deletion) row.Delet
 
 // This function reports whether the row "by" has a cell that supersedes c. Such a cell has the same column and path as c, differs from c,
 // and wins when the two are reconciled.
-func replaced(by *row.Row, c *row.Cell) bool {
+func replaced(l *row.Layout, by *row.Row, c *row.Cell) bool {
 	if by == nil {
 		return false
 	}
-	cells := by.CellsOf(c.Column)
-	for i := range cells {
-		if string(cells[i].Path) == string(c.Path) {
-			return row.Reconcile(&cells[i], c) == &cells[i] && row.Reconcile(c, &cells[i]) == &cells[i]
-		}
-	}
-	return false
+	i, found := sort.Find(len(by.Cells), func(i int) int { return l.CompareCells(c, &by.Cells[i]) })
+	return found && row.Reconcile(&by.Cells[i], c) != c && row.Reconcile(c, &by.Cells[i]) != c
 }
 
 // Err implements row.Unfiltereds.
