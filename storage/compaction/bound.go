@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -109,6 +110,35 @@ func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 		least, any = min(least, m), true
 	}
 	return least, any
+}
+
+// hasMarker reports whether a row has a marker outside of the task. An SSTable that cannot be read counts as having one. It looks at the
+// row and not only at its partition, because a busy partition of a view always has newer data, and would never lose its dead rows.
+func (b *purgeBounds) hasMarker(tok token.Token, key []byte, clustering [][]byte) bool {
+	at := row.Bound{Values: clustering, Inclusive: true}
+	only := []row.Slice{{Start: at, End: at}}
+	for _, o := range b.at(Key{tok, key}) {
+		if o.projection == nil {
+			return true
+		}
+		if p, err := o.projection.Lookup(key, only, false); err != nil || hasMarker(p) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(b.moment.MemtableRows(tok, key, only), hasMarker)
+}
+
+// hasMarker reports whether a partition has a row with a marker, or cannot be read. The partition may be nil.
+func hasMarker(p *row.Partition) bool {
+	if p == nil {
+		return false
+	}
+	for u := p.Rows.Next(); u != nil; u = p.Rows.Next() {
+		if u.Row != nil && u.Row.Liveness.Timestamp != row.NoTimestamp {
+			return true
+		}
+	}
+	return p.Rows.Err() != nil
 }
 
 // letGo releases the store's state if it is no longer current, so that its memtables and replaced SSTables can be freed. Call it between

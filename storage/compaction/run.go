@@ -289,6 +289,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 func (m *Manager) purger(t *Task, table *schema.Table, inputs []*Table, b *purgeBounds) merge.Purger {
 	p := t.purging(m.grace(table))
 	p.IgnoreGrace, p.Overlap, p.Lapse, p.Highest = t.IgnoreGrace, b.of, m.lapse(table), &t.purged
+	p.MarkedElsewhere = b.hasMarker
 	if p.OnlyRepaired = t.AllRepaired; t.AllRepaired {
 		p.OldestUnrepaired = math.MinInt64
 		if allRepaired(inputs) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -31,6 +32,8 @@ type Moment interface {
 	// that only a replay of the commit log would restore.
 	MemtableMin() int64
 	MemtableBound(tok token.Token, key []byte) (min int64, ok bool)
+	// MemtableRows returns some slices of a partition as each memtable has them. An entry is nil if its memtable lacks the partition.
+	MemtableRows(tok token.Token, key []byte, slices []row.Slice) []*row.Partition
 	// Current reports whether the set of SSTables and memtables is still the same.
 	Current() bool
 	// Keep keeps some of the SSTables readable after Release, until the returned function is called. It keeps no memtable and no other

@@ -209,6 +209,10 @@ func (m *memMoment) MemtableBound(tok token.Token, key []byte) (int64, bool) {
 	return m.mem.MinTimestamp(), m.mem.Contains(tok, key)
 }
 
+func (m *memMoment) MemtableRows(tok token.Token, key []byte, slices []row.Slice) []*row.Partition {
+	return []*row.Partition{m.mem.Lookup(tok, key, slices, false)}
+}
+
 func (m *memMoment) Current() bool {
 	m.s.mu.Lock()
 	defer m.s.mu.Unlock()

@@ -37,8 +37,10 @@ type Purger struct {
 	OnlyRepaired     bool
 	OldestUnrepaired int64 // seconds
 	// Strict says that rows of the table exist only while their markers are live (schema.Table.IsStrict). Purging a
-	// marker then removes the row's cells too.
+	// marker then removes the row's cells too, unless MarkedElsewhere returns true.
 	Strict bool
+	// MarkedElsewhere reports whether a row may have a marker outside the source that is being purged. Nil means that no row has.
+	MarkedElsewhere func(tok token.Token, key []byte, clustering [][]byte) bool
 	// Overlap reports whether a partition may have data outside the source that is being purged. If so, it also returns the lowest
 	// timestamp that such data may have. A tombstone that may still hide such data is kept. Overlap is called at most once per partition,
 	// and only if the partition has something that is old enough to be purged. If Overlap is nil, there are no other data, as in a read
@@ -252,7 +254,9 @@ func (r *purgedRows) Err() error { return r.part.Rows.Err() }
 func (r *purgedRows) row(buf, x *row.Row, active row.Deletion) *row.Row {
 	x = r.purged(buf, x, active)
 	if r.p.Strict && x != nil && x.Liveness.Timestamp == row.NoTimestamp && x.Deletion.IsLive() {
-		return nil
+		if r.p.MarkedElsewhere == nil || !r.p.MarkedElsewhere(r.part.Token, r.part.Key, x.Clustering) {
+			return nil
+		}
 	}
 	return x
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -164,6 +165,14 @@ func (m *compactionMoment) MemtableBound(tok token.Token, key []byte) (least int
 		}
 	}
 	return least, ok
+}
+
+// MemtableRows implements compaction.Moment.
+func (m *compactionMoment) MemtableRows(tok token.Token, key []byte, slices []row.Slice) (out []*row.Partition) {
+	for i := range 1 + len(m.v.Frozen) {
+		out = append(out, m.v.Memtable(i).Lookup(tok, key, slices, false))
+	}
+	return out
 }
 
 // Current implements compaction.Moment.
