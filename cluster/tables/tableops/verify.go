@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/tables/viewbuild"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -72,7 +73,7 @@ func (ops *Service) verifyFile(ctx context.Context, v admin.Verify, t *schema.Ta
 	if err := sstable.AddChecksums(ops.opts.FS, f.Dir(), f.Descriptor()); err != nil {
 		ops.opts.Log.Warn("A sound SSTable stays without its checksums", slog.String("sstable", name), slog.Any("reason", err))
 	}
-	if v.Extended {
+	if v.Extended && !viewbuild.HoldsRecords(t) {
 		if err := f.Reader().VerifyValues(ctx.Err); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}

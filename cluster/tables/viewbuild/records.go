@@ -21,6 +21,10 @@ type Records struct {
 	voided map[schema.UUID]int
 }
 
+// HoldsRecords reports whether a table stores the Records. Its rows are no valid values of its columns, because they have the id of a view
+// in place of its name.
+func HoldsRecords(t *schema.Table) bool { return t.Keyspace == "system" && t.Name == "built_views" }
+
 // noteView records whether a view is built.
 func (rc *Records) noteView(id schema.UUID, built bool) {
 	t := rc.opts.Cluster.Schema().Table("system", "built_views")
