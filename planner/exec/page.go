@@ -160,7 +160,7 @@ func decodePage(b []byte, t *schema.Table) (*page, error) {
 func (p *page) resume(rd *request.Read, partitioner token.Partitioner) (some bool, err error) {
 	switch {
 	case rd.Keys == nil:
-		if len(p.key) == 0 {
+		if len(p.key) == 0 && rd.Table.View == nil { // only a view can have the empty key
 			return false, errPagingState() // Deviation: Cassandra fails with a NullPointerException.
 		}
 		t := partitioner.Token(p.key)

@@ -209,6 +209,9 @@ func (f *Filter) matchFrozen(v []byte) bool {
 // Source: org.apache.cassandra.db.marshal.CompositeType.
 func KeyComponent(t *schema.Table, key []byte, i int) []byte {
 	if len(t.PartitionKey) == 1 {
+		if key == nil { // a view's key may be empty, and copying an empty key can give nil
+			return []byte{}
+		}
 		return key
 	}
 	for ; ; i-- {

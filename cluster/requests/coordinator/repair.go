@@ -321,7 +321,7 @@ func (r *repair) outlines(rd *request.Read) ([]*outline, error) {
 func (r *repair) compare(a, b *outline) int {
 	switch {
 	case a.key == nil || b.key == nil:
-		return cmp.Compare(len(b.key), len(a.key)) // nil is the end of the range
+		return row.CompareBools(a.key == nil, b.key == nil) // nil is the end of the range
 	case !bytes.Equal(a.key, b.key):
 		return cmp.Or(r.c.token(a.key).Compare(r.c.token(b.key)), bytes.Compare(a.key, b.key))
 	case a.after == nil || b.after == nil:
