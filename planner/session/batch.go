@@ -109,7 +109,7 @@ func (k *call) batchItems() (items []exec.BatchItem, waits bool, err error) {
 		k.values = appendValues(k.values, it.Values)
 		env.Values = slices.Clip(k.values[len(k.values)-len(it.Values):])
 		k.items[i] = exec.BatchItem{Plan: st.plan, Env: env}
-		waits = waits || k.h.heavy(st) || k.h.waits(st) || k.h.cold(st)
+		waits = waits || k.h.heavy(st) || k.h.waits(st) || k.h.cold(st) || st.updatesViews()
 	}
 	return k.items, waits, nil
 }

@@ -176,7 +176,7 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 	case k.interception != nil && k.intercepted(st):
 	case k.h.heavy(st) || st.large.has(k.c):
 		k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerLarge(st, prepared, p)) })
-	case k.h.waits(st) || k.h.cold(st) || k.h.o.SyncsWrites && st.readsSynced(p.Consistency):
+	case k.h.waits(st) || k.h.cold(st) || st.updatesViews() || k.h.o.SyncsWrites && st.readsSynced(p.Consistency):
 		k.move(k.watch(st, p.Consistency), func() {
 			err := k.answerSmall(st, prepared, p)
 			if errors.Is(err, errTooLong) {

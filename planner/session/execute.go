@@ -45,6 +45,13 @@ func (h *Handler) waits(st *statement) bool {
 	return h.o.Waits(true)
 }
 
+// updatesViews reports whether s writes to a table with materialized views. Such a write may read its whole partition, or wait for the lock
+// of another write that does.
+func (s *statement) updatesViews() bool {
+	p, writes := s.plan.Body.(*planner.ModificationPlan)
+	return writes && len(p.Table.Views) > 0
+}
+
 // readsData reports whether the statement may have to wait for SSTables. That is true of a SELECT, and also of a counter update, which
 // reads the counter first.
 func (s *statement) readsData() bool {
