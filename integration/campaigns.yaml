@@ -96,6 +96,13 @@ campaigns:
     seeds: 100
     tests: [storage TestModelOnCrowdedDisk TestPowerCutsOnCrowdedDisk]
 
+  - name: views
+    shows: Views of each shape equal their table through TTLs, ties, deletions, purges, crowded disks, kills, power cuts and restores.
+    takes: 10 minutes
+    schedule: nightly
+    seeds: 10000
+    tests: [storage TestViewsEqualTheirTable]
+
   - name: indexes
     shows: Through 100,000 operations and 5,000 power cuts, indexes give what filtering gives.
     takes: minutes
@@ -154,6 +161,13 @@ campaigns:
     schedule: nightly
     seeds: 100
     tests: [internal/nodetests/pagetest TestPagesAreFull]
+
+  - name: ring-views
+    shows: Views equal their table after kills, joins and decommissions under writes, without a repair of the views.
+    takes: 5 minutes
+    schedule: nightly
+    seeds: 100
+    tests: [internal/nodetests/writetest TestViewsFollowTheRing]
 
   - name: mixed-writes
     shows: Plain and conditional writes to one row take effect in their order, with each kind of timestamps, on one node and on three.

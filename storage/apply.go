@@ -31,7 +31,8 @@ type scratch struct {
 const keepRecord = 1 << 20
 
 // Apply writes mutations, for any tables, as one atomic commit log record. When Apply returns, the mutations are in memory, and the caller
-// can wait on the Commit until they are durable. After an error nothing was applied. Counter mutations go through ApplyCounter.
+// can wait on the Commit until they are durable. After an error nothing was applied, except that a write with many view updates may be
+// completed later. Counter mutations go through ApplyCounter.
 //
 // Deviation: tables of keyspaces with durable_writes = false are logged too.
 func (e *Engine) Apply(ms []request.Mutation) (Commit, error) {
@@ -66,7 +67,7 @@ const (
 )
 
 func (e *Engine) write(ms []request.Mutation, kind writeKind) (Commit, error) {
-	commit, hasViews, err := e.apply(ms, kind, viewCheck{refuse: true})
+	commit, hasViews, err := e.apply(e.views.withLeftovers(ms, false), kind, viewCheck{refuse: true})
 	if hasViews {
 		return e.applyWithViews(ms, kind)
 	}
@@ -78,17 +79,8 @@ func (e *Engine) write(ms []request.Mutation, kind writeKind) (Commit, error) {
 type viewCheck struct {
 	// refuse is true if the caller derived no view updates. The write then goes ahead only if none of its tables has a view.
 	refuse bool
-	// seen[i] is the table state from which the view updates for mutation i were derived. It is nil for a table without views. In the list
-	// of mutations, the derived updates come after the original ones.
-	seen []*table.State
-}
-
-// viewed returns the table state v if the table has materialized views, and nil otherwise.
-func viewed(v *table.State) *table.State {
-	if len(v.Layout.Table.Views) == 0 {
-		return nil
-	}
-	return v
+	// bases describes the tables from which the caller has derived view updates.
+	bases []basis
 }
 
 // apply writes the mutations as one commit log record. The parameter "views" says which materialized views the caller has assumed. If that
@@ -118,6 +110,11 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 	}
 	defer e.tables.BeginWrite().End()
 	stores := e.tables.All()
+	for _, b := range views.bases {
+		if stores.At(b.store.ID) != b.store || basisOf(stores, b.store) != b {
+			return Commit{}, true, nil
+		}
+	}
 	var st, sampled *table.Store
 	var begun time.Time
 	for i := range ms {
@@ -127,11 +124,8 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 		if st = stores.At(ms[i].Table.ID); st == nil || !st.Serves(ms[i].Table) {
 			return Commit{}, false, unknownTable(ms[i].Table)
 		}
-		if views.refuse || i < len(views.seen) {
-			v := st.Current()
-			if views.refuse && len(v.Layout.Table.Views) > 0 || !views.refuse && views.seen[i] != viewed(v) {
-				return Commit{}, true, nil
-			}
+		if views.refuse && len(st.Current().Layout.Table.Views) > 0 {
+			return Commit{}, true, nil
 		}
 		if i == 0 && st.Metrics.SamplesWrite() {
 			sampled, begun = st, time.Now()
@@ -245,7 +239,8 @@ func (o *Options) tooLarge(ms []request.Mutation, size int) error {
 func (e *Engine) applyMakingRoom(ctx context.Context, ms []request.Mutation) error {
 	always := func(*schema.Table, int64) bool { return true }
 	_, err := e.writePinned(ms, always)
-	if full, ok := errors.AsType[*cql.Error](err); ok && full.Code == cql.CodeOverloaded {
+	_, interrupted := errors.AsType[interruptedError](err)
+	if full, ok := errors.AsType[*cql.Error](err); interrupted || ok && full.Code == cql.CodeOverloaded {
 		if err = e.Flush(ctx); err == nil {
 			_, err = e.writePinned(ms, always)
 		}

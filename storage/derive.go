@@ -2,14 +2,15 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"slices"
+	"sync"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/internal/materialized"
-	"github.com/helenusdb/helenus/storage/internal/memtable"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
@@ -17,214 +18,272 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// viewHost holds the parts of the engine that are needed to compute and write the updates of materialized views.
+// viewHost holds the parts of the engine that are needed to compute the updates of materialized views.
 type viewHost struct {
-	tables *table.Set
-	reader *reading.Reader
-	token  func([]byte) token.Token
-	route  ViewRouter
-	// apply writes view updates in a separate commit log record. It then runs the callbacks that the ViewRouter returned for those
-	// updates.
-	apply func(updates []request.Mutation, then []func()) error
+	tables   *table.Set
+	reader   *reading.Reader
+	opts     *Options
+	route    ViewRouter
+	derivers sync.Pool
+}
+
+// basis describes a table as it was when the view updates of a write were derived. Flushes and compactions do not change it.
+type basis struct {
+	store *table.Store
+	table *schema.Table
+	// truncations counts the truncations of the table and of its views.
+	truncations int64
+}
+
+func basisOf(stores *table.Stores, st *table.Store) basis {
+	b := basis{store: st, truncations: st.Truncations(), table: st.Current().Layout.Table}
+	for _, t := range b.table.Views {
+		if view := stores.At(t.ID); view != nil {
+			b.truncations += view.Truncations()
+		}
+	}
+	return b
 }
 
 // deriver computes view updates.
 type deriver struct {
-	viewHost
+	*viewHost
+	// step writes view updates in a commit log record of their own. It then runs the callbacks that the ViewRouter returned for them.
+	step func(updates []request.Mutation, then []func()) error
+	// locked says that no other write can change the base rows until their updates are written.
+	locked bool
 
 	now   int64
 	local int64 // the local deletion time for tombstones
-	// This list holds the table state that was read for each mutation. An entry is nil for a table without views.
-	seen    []*table.State
-	builder request.Builder
+	// bases has an entry for each table that the write changes.
+	bases []basis
+	deriverBuffers
 	changes []request.Mutation // view updates that the ViewRouter has not seen yet
 	out     []request.Mutation
-	bytes   int
+	bytes   int // the size of changes and out
+	derived int // the size of all updates so far
 	then    []func()
 }
 
+// deriverBuffers holds what a pooled deriver keeps from one write to the next.
+type deriverBuffers struct {
+	written materialized.Write
+	builder request.Builder
+	change  materialized.Change
+	// views holds the views of the table viewsOf.
+	views   []*materialized.View
+	viewsOf *schema.Table
+}
+
+// newDeriver returns a deriver from the pool. The caller may release it.
+func (h *viewHost) newDeriver() *deriver {
+	d, pooled := h.derivers.Get().(*deriver)
+	if !pooled {
+		d = new(deriver)
+	}
+	d.viewHost, d.now, d.local = h, h.opts.now().Unix(), h.opts.latest().Unix()
+	return d
+}
+
+// release returns the deriver to the pool, unless its buffers are large. The pool must not keep memtables alive.
+func (d *deriver) release() {
+	const mostBytes = 16 << 10
+	if h := d.viewHost; d.derived <= mostBytes && d.written.Clear() {
+		d.change = materialized.Change{}
+		*d = deriver{deriverBuffers: d.deriverBuffers}
+		h.derivers.Put(d)
+	}
+}
+
+// partitionRead holds the memory for the read of one partition.
+type partitionRead struct {
+	read    request.Read
+	key     [1][]byte
+	scratch row.Scratch
+}
+
+var partitionReads = sync.Pool{New: func() any { return new(partitionRead) }}
+
+// withStored calls f with a source of all that a table stores in some slices of a partition.
+func (h *viewHost) withStored(st *table.Store, v *table.State, key []byte, wanted []row.Slice, f func(*row.Scratch, row.Source)) {
+	r := partitionReads.Get().(*partitionRead)
+	r.key[0] = key
+	r.read = request.Read{Table: v.Layout.Table, Keys: r.key[:], Slices: wanted, Scratch: &r.scratch}
+	src := h.reader.Whole(&r.read, st, v)
+	f(&r.scratch, src)
+	src.Close()
+	r.scratch.Reset()
+	r.read, r.key[0] = request.Read{}, nil
+	partitionReads.Put(r)
+}
+
+// derive computes the view updates of a write. Those that are not passed to deriver.step are left in deriver.out.
 func (d *deriver) derive(ms []request.Mutation) error {
-	for i := range ms {
-		if d.seen[i] != nil {
-			continue // handled with an earlier mutation of the same partition
-		}
-		st := d.tables.Serving(ms[i].Table)
-		if st == nil {
-			return unknownTable(ms[i].Table)
-		}
-		v := st.Acquire()
-		if len(v.Layout.Table.Views) == 0 {
-			v.Release()
-			continue
-		}
-		same := []*request.Mutation{}
-		for j := i; j < len(ms); j++ {
-			if ms[j].Table.ID == st.ID && bytes.Equal(ms[j].Key, ms[i].Key) {
-				d.seen[j] = v
-				same = append(same, &ms[j])
+	if len(ms) > 1 {
+		ms = slices.Clone(ms)
+		slices.SortFunc(ms, func(a, b request.Mutation) int {
+			return cmp.Or(bytes.Compare(a.Table.ID[:], b.Table.ID[:]), bytes.Compare(a.Key, b.Key))
+		})
+	}
+	var base basis
+	for len(ms) > 0 {
+		if base.store == nil || base.store.ID != ms[0].Table.ID {
+			st := d.tables.Serving(ms[0].Table)
+			if st == nil {
+				return unknownTable(ms[0].Table)
+			}
+			base = basisOf(d.tables.All(), st)
+			if d.bases = append(d.bases, base); d.viewsOf != base.table {
+				d.viewsOf = base.table
+				d.views = sliceutil.Map(base.table.Views, func(t *schema.Table) *materialized.View { return materialized.New(base.table, t, d.opts.Partitioner) })
 			}
 		}
-		err := d.partition(st, v, same)
-		v.Release()
-		if err != nil {
+		n := 1
+		for n < len(ms) && ms[n].Table.ID == base.store.ID && bytes.Equal(ms[n].Key, ms[0].Key) {
+			n++
+		}
+		if len(d.views) > 0 {
+			if err := d.partition(base.store, ms[:n]); err != nil {
+				return err
+			}
+		}
+		ms = ms[n:]
+	}
+	return nil
+}
+
+// partition computes the view updates for mutations that all change the same partition of a base table.
+func (d *deriver) partition(st *table.Store, ms []request.Mutation) error {
+	v := st.Acquire()
+	defer v.Release()
+	d.written.Reset(v.Layout)
+	for i := range ms {
+		if err := d.written.Add(&ms[i]); err != nil {
 			return err
+		}
+	}
+	wanted := d.written.Slices()
+	if len(wanted) == 0 {
+		return nil
+	}
+	key, tok := ms[0].Key, ms[0].Token
+	var err error
+	d.withStored(st, v, key, wanted, func(_ *row.Scratch, src row.Source) {
+		stored := src.Next()
+		if err = src.Err(); err != nil {
+			return
+		}
+		err = d.written.Compare(stored, func(before, after *row.Row) error {
+			return d.row(tok, materialized.Change{Key: key, Layout: v.Layout, Before: before, After: after, Deleted: after.Deletion})
+		})
+	})
+	if err != nil {
+		return err
+	}
+	d.routePending(tok)
+	return nil
+}
+
+// row computes the view updates for a row of the base partition with the given token. It writes the updates once they are too large to
+// share a commit log record with the write to the base table.
+func (d *deriver) row(base token.Token, c materialized.Change) error {
+	c.Now, c.Local = d.now, d.local
+	d.change = c
+	for _, v := range d.views {
+		n := len(d.changes)
+		d.changes = v.Append(d.changes, &d.builder, &d.change)
+		for _, m := range d.changes[n:] {
+			d.bytes += len(m.Key) + len(m.Data)
+			d.derived += len(m.Key) + len(m.Data)
+		}
+		if d.bytes >= cmp.Or(d.opts.maxDerived, maxDerived) {
+			d.routePending(base)
+			if err := d.write(); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// This method computes the view updates for mutations that all change the same partition. st is the base table's store, and v is that
-// store's state.
-func (d *deriver) partition(st *table.Store, v *table.State, ms []*request.Mutation) error {
-	t := v.Layout.Table
-	over, wanted, err := touched(t, ms)
-	if err != nil || len(wanted) == 0 {
-		return err
-	}
-	written := memtable.New(t)
-	for _, m := range ms {
-		if err := written.Apply(m); err != nil {
-			return err
-		}
-	}
-	rd := request.Read{Table: t, Keys: [][]byte{ms[0].Key}, Slices: wanted, Now: d.now}
-	stored := func() row.Source { return d.reader.Whole(&rd, st, v) }
-	open := request.KeyBound{Open: true}
-	ctx := context.Background()
-	before := merge.Rows(ctx, v.Layout, stored())
-	defer before.Close()
-	after := merge.Rows(ctx, v.Layout, merge.Sources(v.Layout, []row.Source{written.SourceIn(request.KeyRange{Start: open, End: open}, wanted, nil), stored()}))
-	defer after.Close()
-	views := make([]*materialized.View, len(t.Views))
-	for i, view := range t.Views {
-		views[i] = materialized.New(t, view, d.token)
-	}
-	var was, is *row.Row
-	if after.NextPartition() {
-		over.partition = over.partition.Max(after.PartitionDeletion())
-		is = after.NextRow()
-	}
-	if before.NextPartition() {
-		was = before.NextRow()
-	}
-	for was != nil || is != nil {
-		var order int // compares the next old row with the next new one
-		switch {
-		case is == nil:
-			order = -1
-		case was == nil:
-			order = 1
-		default:
-			order = row.CompareClustering(t, was.Clustering, is.Clustering)
-		}
-		c := materialized.Change{Key: ms[0].Key, Now: d.now, Local: d.local}
-		if order <= 0 {
-			c.Before = was
-		}
-		if order >= 0 {
-			c.After = is
-		}
-		d.row(views, c, over)
-		if err := d.applyPending(ms[0].Token, maxDerived); err != nil {
-			return err
-		}
-		if order <= 0 {
-			was = before.NextRow()
-		}
-		if order >= 0 {
-			is = after.NextRow()
-		}
-	}
-	if err := errors.Join(before.Err(), after.Err()); err != nil {
-		return err
-	}
-	return d.applyPending(ms[0].Token, 0)
-}
-
-// This method computes the view updates for a changed row, after finding the deletions that cover the row.
-func (d *deriver) row(views []*materialized.View, c materialized.Change, over deletions) {
-	c.Deleted = over.partition
-	if c.After != nil {
-		c.Deleted = c.Deleted.Max(c.After.Deletion)
-	} else {
-		c.Deleted = c.Deleted.Max(over.ranges.Covering(c.Before.Clustering))
-	}
-	n := len(d.changes)
-	for _, v := range views {
-		d.changes = v.Append(d.changes, &d.builder, &c)
-	}
-	for _, m := range d.changes[n:] {
-		d.bytes += len(m.Key) + len(m.Data)
-	}
-}
-
-// applyPending passes the collected view updates of a base partition to the ViewRouter. It does nothing unless the size of the updates, in
-// bytes, exceeds the parameter "above". Normally the updates later share a commit log record with the write to the base table. If they are
-// too large for that, applyPending writes them at once.
-func (d *deriver) applyPending(base token.Token, above int) error {
-	if d.bytes <= above || len(d.changes) == 0 {
-		return nil
-	}
+// routePending passes the collected view updates of a base partition to the ViewRouter.
+func (d *deriver) routePending(base token.Token) {
 	here, then := d.route(base, d.changes)
-	if d.out = append(d.out, here...); then != nil {
+	d.out, d.changes = append(d.out, d.withLeftovers(here, d.locked)...), nil
+	if then != nil {
 		d.then = append(d.then, then)
 	}
-	if d.changes = nil; d.bytes < maxDerived {
-		return nil
-	}
-	return d.write()
 }
 
-// write writes the updates collected so far.
+// write writes the routed updates.
 func (d *deriver) write() error {
-	err := d.apply(d.out, d.then)
-	d.out, d.then, d.bytes = d.out[:0], nil, 0
+	err := d.step(d.out, d.then)
+	d.out, d.then, d.bytes = nil, nil, 0
 	return err
 }
 
-// deletions holds the partition and range deletions in a set of mutations.
-type deletions struct {
-	partition row.Deletion
-	ranges    *row.Ranges
-}
-
-// This function returns the deletions in the mutations, and the rows of the partition that the mutations may change. The rows are given
-// either as one slice per row, in clustering order, or as one slice for the whole partition.
-func touched(t *schema.Table, ms []*request.Mutation) (over deletions, wanted []row.Slice, err error) {
-	over.partition = row.Live
-	whole := false
-	for _, m := range ms {
-		c := m.Changes()
-		for c.Next() {
-			switch {
-			case c.Static:
-			case c.Row:
-				r := row.Reader{B: c.Encoded}
-				at := row.Bound{Values: r.Values(nil, len(t.Clustering)), Inclusive: true}
-				wanted = append(wanted, row.Slice{Start: at, End: at})
-			case c.Range:
-				whole = true
-				over.ranges = over.ranges.Add(t, row.RangeTombstone{Slice: c.Slice, Deletion: c.Deletion})
-			default:
-				whole = true
-				over.partition = over.partition.Max(c.Deletion)
-			}
-		}
-		if err := c.Err(); err != nil {
-			return over, nil, err
+// withLeftovers returns the mutations together with the deletions of the cells that they must not uncover (see materialized.Leftovers).
+// The parameter "current" says that the mutations describe the base rows as they are now.
+func (h *viewHost) withLeftovers(ms []request.Mutation, current bool) []request.Mutation {
+	out := slices.Clip(ms)
+	for i := range ms {
+		if ms[i].Entering {
+			out = h.appendLeftovers(out, &ms[i], current)
 		}
 	}
-	if whole || len(wanted) > 0 && len(t.Clustering) == 0 {
-		return over, []row.Slice{row.All}, nil
-	}
-	compare := func(a, b row.Slice) int { return row.CompareClustering(t, a.Start.Values, b.Start.Values) }
-	slices.SortFunc(wanted, compare)
-	return over, slices.CompactFunc(wanted, func(a, b row.Slice) bool { return compare(a, b) == 0 }), nil
+	return out
 }
 
-// maxDerived is the approximate limit, in bytes, for view updates that share a commit log record with the write to the base table. Any
-// further updates are written first, in separate records. If the node stops between these records, the client has received no
-// acknowledgement, and its retry of the write repairs the views.
+// appendLeftovers appends the deletion of the cells that an entering row must not uncover, if there are any. It ignores errors of the read,
+// which reports damage by itself, because a damaged view must not stop the writes to its table.
+func (h *viewHost) appendLeftovers(dst []request.Mutation, m *request.Mutation, current bool) []request.Mutation {
+	st := h.tables.Serving(m.Table)
+	if st == nil || !m.Table.IsStrict() {
+		return dst
+	}
+	v := st.Acquire()
+	defer v.Release()
+	var entering row.Row
+	if m.EachRow(&entering, func([]byte) {}) != nil {
+		return dst
+	}
+	var tombstones []row.Cell
+	h.withStored(st, v, m.Key, []row.Slice{materialized.SliceOf(&entering)}, func(scratch *row.Scratch, src row.Source) {
+		it := merge.RowsIn(context.Background(), scratch, v.Layout, src)
+		if !it.NextPartition() {
+			return
+		}
+		stored, now := it.NextRow(), h.opts.now().Unix()
+		if stored != nil && materialized.LeftAt(stored, now) < h.trustedBefore(m.Table.View.Base, now, current) {
+			tombstones = materialized.Leftovers(v.Layout, stored, &entering, now, h.opts.latest().Unix())
+		}
+	})
+	if len(tombstones) == 0 {
+		return dst
+	}
+	var b request.Builder
+	b.Reset(m.Table, m.Key, m.Token)
+	b.Row(entering.Clustering)
+	for _, c := range tombstones {
+		b.Cell(c)
+	}
+	return append(dst, b.Mutation())
+}
+
+// trustedBefore returns a time in Unix seconds. If a row has left a view before that time, then each cell that the returning row lacks was
+// deleted from the base table. A more recent cell may instead be missing because the base replica has not received it yet.
+func (h *viewHost) trustedBefore(base schema.UUID, now int64, current bool) int64 {
+	st := h.tables.Get(base)
+	if st == nil {
+		return 0
+	}
+	if limit := h.opts.Compaction.PurgeLimit; current && (limit == nil || !limit(st.Schema()).Shared) {
+		return row.NoLocal
+	}
+	return now - int64(st.Schema().Options.GCGraceSeconds)
+}
+
+// maxDerived is the approximate limit, in bytes, for the view updates in one commit log record.
 const maxDerived = 1 << 20
 
 // ViewRouter decides which nodes get the updates of materialized views. It receives the token of a base partition, and the view updates

@@ -30,6 +30,7 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/internal/indexing"
+	"github.com/helenusdb/helenus/storage/internal/intent"
 	"github.com/helenusdb/helenus/storage/internal/pruning"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/notice"
@@ -81,6 +82,7 @@ type Engine struct {
 	postponed postponedWrites
 	samplers  sampler.Set
 	views     viewHost
+	intents   *intent.Log
 	limits    maintenance
 
 	logDir  string             // folder of the commit log
@@ -200,7 +202,8 @@ func (e *Engine) assemble() {
 		Apply: e.Apply, SyncLog: e.syncLog, Flush: e.Flush, Bringing: e.bringing, UnlessTruncated: e.unlessTruncated, Steady: e.steady, MemoryBytes: e.MemoryBytes,
 		RebuildIndexes: e.rebuildIndexes, Partitioner: o.Partitioner, ColumnIndexSize: o.ColumnIndexSize, Columns: &e.columns,
 	})
-	e.views = viewHost{e.tables, e.reader, o.Partitioner.Token, e.route, e.applyDerived}
+	e.views = viewHost{tables: e.tables, reader: e.reader, opts: o, route: e.route}
+	e.intents = &intent.Log{FS: o.FS, Dir: e.dir, Truncated: e.truncated}
 	links := throttle.New(int64(o.Tuning.Get(tuning.SnapshotLinks)))
 	o.Tuning.Watch(tuning.SnapshotLinks, func(rate int) { links.SetRate(int64(rate)) })
 	e.snapshots = &snapshot.Keeper{Root: e.root, Tables: e.tables, Partitioner: o.Partitioner, Links: links, Flush: e.Flush}

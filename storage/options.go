@@ -138,6 +138,8 @@ type Options struct {
 
 	tiny   bool // see withTinyBudget
 	scaled scaledDisk
+	// maxDerived, unless 0, replaces the constant of that name in tests.
+	maxDerived int
 }
 
 // scaledDisk lets a test have a crowded disk with few data. Its fields replace those of the same names in compaction.Options.

@@ -5,10 +5,10 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/internal/intent"
 	"github.com/helenusdb/helenus/storage/internal/materialized"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
@@ -42,29 +42,11 @@ func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, 
 	} else if err := e.checkViewKeys(ms); err != nil {
 		e.opts.Log.Warn(leftOutOfView, slog.String("table", ms[0].Table.Keyspace+"."+ms[0].Table.Name), slog.Any("reason", err))
 	}
-	var (
-		d      deriver
-		commit Commit
-		err    error
-	)
-	func() {
-		defer e.lockBases(ms)()
-		// Derive the updates again if the table's state changed meanwhile: it was truncated, or a view was created or dropped. A flush
-		// also causes a retry, which is harmless.
-		for again := true; again; {
-			stores := e.tables.All()
-			d = deriver{viewHost: e.views, now: e.opts.now().Unix(), local: e.opts.latest().Unix(), seen: make([]*table.State, len(ms))}
-			if err = d.derive(ms); err != nil { // a large update is written in parts, and its view may be dropped meanwhile
-				again = errors.Is(err, ErrUnknownTable) && e.tables.All() != stores
-				continue
-			}
-			commit, again, err = e.apply(append(slices.Clip(ms), d.out...), decidedWrite, viewCheck{seen: d.seen})
-		}
-	}()
+	commit, then, err := e.applyLocked(ms)
 	// Wait for the commit before sending updates to other nodes. Otherwise a power cut could undo the base write while a remote view keeps
 	// its update.
-	if err == nil && len(d.then) > 0 && commit.Wait() == nil {
-		for _, f := range d.then {
+	if err == nil && len(then) > 0 && commit.Wait() == nil {
+		for _, f := range then {
 			f()
 		}
 	}
@@ -72,6 +54,31 @@ func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, 
 }
 
 const leftOutOfView = "A row is left out of a materialized view, because a value is too long for the view's key"
+
+// applyLocked locks the partitions of a write, and writes it with its view updates. It first completes any interrupted write to them.
+func (e *Engine) applyLocked(ms []request.Mutation) (commit Commit, then []func(), err error) {
+	for {
+		var earlier *intent.Write
+		func() {
+			defer e.lockBases(ms)()
+			if earlier = e.intents.Blocking(ms); earlier != nil {
+				return
+			}
+			w := new(intent.Write)
+			if commit, then, err = e.deriveAndApply(ms, w); w.Saved() {
+				e.intents.Interrupt(w)
+				e.completeLater(w)
+				err = interruptedError{err}
+			}
+		}()
+		if earlier == nil {
+			return commit, then, err
+		}
+		if err := e.complete(earlier); err != nil {
+			return Commit{}, nil, err
+		}
+	}
+}
 
 // checkViewKeys returns an error if the mutations write a row whose key in a materialized view would be too long.
 func (e *Engine) checkViewKeys(ms []request.Mutation) error {
@@ -90,7 +97,7 @@ func (e *Engine) checkViewKeys(ms []request.Mutation) error {
 		for _, t := range base.Views {
 			var r row.Row
 			var tooLong error
-			view := materialized.New(base, t, e.opts.Partitioner.Token)
+			view := materialized.New(base, t, e.opts.Partitioner)
 			err := m.EachRow(&r, func(clustering []byte) {
 				if clustering != nil && tooLong == nil {
 					tooLong = view.CheckKey(m.Key, &r, now)
@@ -136,15 +143,6 @@ func (e *Engine) steady(st *table.Store, f func() error) error {
 	return f()
 }
 
-// applyDerived implements viewHost.apply.
-func (e *Engine) applyDerived(updates []request.Mutation, then []func()) error {
-	_, _, err := e.apply(updates, decidedWrite, viewCheck{})
-	for _, f := range then {
-		f()
-	}
-	return err
-}
-
 // BuildView fills a new view from the existing rows of its base table and returns when it is complete. Concurrent
 // writes are safe: view updates have the same result in any order.
 func (e *Engine) BuildView(ctx context.Context, view schema.UUID) error {
@@ -167,17 +165,18 @@ func (e *Engine) buildView(ctx context.Context, view schema.UUID) error {
 	e.change.Lock()
 	truncations := st.Truncations()
 	e.change.Unlock()
-	base := st.Schema()
-	views := []*materialized.View{materialized.New(base, into.Schema(), e.opts.Partitioner.Token)}
+	layout := st.Current().Layout
+	base := layout.Table
+	views := []*materialized.View{materialized.New(base, into.Schema(), e.opts.Partitioner)}
 	now := e.opts.now().Unix()
 	it := e.reader.Walk(ctx, st, now)
 	defer it.Close()
-	d := deriver{viewHost: e.views, now: now}
-	d.apply = func(updates []request.Mutation, then []func()) error { // a truncation may have deleted the rows since they were read
-		return e.unlessTruncated(st, truncations, func() error { return e.applyDerived(updates, then) })
+	d := deriver{viewHost: &e.views, now: now}
+	d.views = views
+	d.step = func(updates []request.Mutation, then []func()) error { // a truncation may have deleted the rows since they were read
+		return e.unlessTruncated(st, truncations, func() error { return e.applyDerived(updates, then, nil) })
 	}
 	for warned := false; it.NextPartition(); {
-		over := deletions{partition: it.PartitionDeletion()}
 		for r := it.NextRow(); r != nil; r = it.NextRow() {
 			if !warned {
 				if err := views[0].CheckKey(it.Key(), r, now); err != nil {
@@ -185,14 +184,12 @@ func (e *Engine) buildView(ctx context.Context, view schema.UUID) error {
 					e.opts.Log.Warn(leftOutOfView, slog.String("table", base.Keyspace+"."+base.Name), slog.Any("reason", err))
 				}
 			}
-			d.row(views, materialized.Change{Key: it.Key(), After: r, Now: now}, over)
-			if err := d.applyPending(it.Token(), maxDerived); err != nil {
+			c := materialized.Change{Key: it.Key(), Layout: layout, After: r, Deleted: r.Deletion.Max(it.PartitionDeletion())}
+			if err := d.row(it.Token(), c); err != nil {
 				return err
 			}
 		}
-		if err := d.applyPending(it.Token(), 0); err != nil {
-			return err
-		}
+		d.routePending(it.Token())
 	}
 	if err := it.Err(); err != nil {
 		return err

@@ -126,8 +126,12 @@ func (s *strays) close() {
 }
 
 // findWaitingWrites looks for journals that hold the mutations of tables which an earlier schema lacked. It applies each journal whose
-// table is now in the schema, and lists the other journals in stats.Waiting.
+// table is now in the schema, and lists the other journals in stats.Waiting. It also finds the writes that the end of the previous run has
+// interrupted (see CompleteWrites).
 func (e *Engine) findWaitingWrites(stats *Stats) error {
+	if err := e.loadIntents(); err != nil {
+		return err
+	}
 	names, err := e.opts.FS.List(e.dir)
 	for i, name := range names {
 		names[i] = strings.TrimSuffix(name, sizeSuffix)

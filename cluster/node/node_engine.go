@@ -171,6 +171,7 @@ func (n *Node) startWork(stats *storage.Stats) error {
 			}
 		}
 	}
+	n.engine.CompleteWrites()
 	n.Hints.BindSettings()
 	n.Settings.bind(n.Members.Data.Streams)
 	for _, t := range stats.ToRefresh {

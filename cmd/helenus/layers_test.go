@@ -345,7 +345,7 @@ var allowedImports = map[string]string{
 
 	"storage": "cql cql/guardrail cql/schema cql/token storage/archive storage/arrivals storage/cdc storage/commitlog storage/compaction " +
 		"storage/counterid storage/folder storage/format storage/internal/background storage/internal/cache storage/internal/index " +
-		"storage/internal/indexing storage/internal/materialized storage/internal/memtable storage/internal/pruning storage/manifest " +
+		"storage/internal/indexing storage/internal/intent storage/internal/materialized storage/internal/pruning storage/manifest " +
 		"storage/merge storage/notice storage/reading storage/request storage/row storage/sampler storage/savedcache storage/smallfile " +
 		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs",
 	"storage/answer": "cql/schema cql/token storage/merge storage/request storage/row",
@@ -369,6 +369,7 @@ var allowedImports = map[string]string{
 	"storage/internal/index":      "cql/schema cql/token cql/types storage/internal/slab storage/request storage/row",
 	"storage/internal/indexing": "cql/schema cql/token storage/attached storage/compaction storage/internal/background storage/request " +
 		"storage/row storage/sstable storage/table",
+	"storage/internal/intent":       "cql/schema storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/internal/interval":     "",
 	"storage/internal/materialized": "cql cql/schema cql/token storage/request storage/row",
 	"storage/internal/memtable":     "cql/schema cql/token cql/types storage/internal/slab storage/request storage/row",

@@ -82,7 +82,7 @@ var bugs = []bug{
 	{"a counter's leader forgets what it counted in memory", "storage/counter.go", "if mem.Raw(", "if false && mem.Raw(", replica, "TestCounters"},
 	{"view updates for other nodes are not stored until those nodes have them", "cluster/requests/replica/views.go",
 		"here = append(here, r.batch(ids[i], records[i]))", "_ = i", replica, "TestViews"},
-	{"a row that leaves a view gets no expired row marker there", "storage/internal/materialized/view.go", "at > c.Deleted.Timestamp {", "at < c.Deleted.Timestamp {", replica, "TestViews"},
+	{"a row that leaves a view gets no expired row marker there", "storage/internal/materialized/marker.go", "at > c.Deleted.Timestamp {", "at < c.Deleted.Timestamp {", replica, "TestViews"},
 	{"two writes to a row compute its view updates at the same time", "storage/views.go", "defer e.lockBases(ms)()", "", "./storage", "TestViewsOfManyWriters"},
 	{"move: writes go only to the old replicas", shift, "q.other, q.lost = other, lost", "", replica, "TestMoves"},
 	{"move: a write does not wait for the new replicas", shift, "c == cql.Any ||", "!c.IsSerial() ||", replica, "TestMoves"},
@@ -225,7 +225,7 @@ type trial struct {
 }
 
 func trials(seeds int) (all []trial) {
-	for _, x := range slices.Concat(bugs, migrationBugs, transactionBugs, feedBugs, repairBugs, refillBugs, debtBugs, replicaBugs, firstStartBugs, leftoverBugs, growthBugs, crowdedBugs, writeBugs, syncBugs) {
+	for _, x := range slices.Concat(bugs, migrationBugs, transactionBugs, feedBugs, repairBugs, refillBugs, debtBugs, replicaBugs, firstStartBugs, leftoverBugs, growthBugs, crowdedBugs, writeBugs, syncBugs, viewBugs) {
 		all = append(all, trial{x.name, x.edits(), func(b *builder) (string, string, error) { return x.plant(b, seeds) }})
 	}
 	for _, m := range safeguards {

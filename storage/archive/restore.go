@@ -239,6 +239,8 @@ func (r *restore) record(ctx context.Context, rec commitlog.Record, at place) er
 		return err
 	}
 	keep := ms[:0]
+	// These are the tables with a write that is left out. Their views' updates follow in the same record, and are left out too.
+	var later []schema.UUID
 	for i := range ms {
 		m := &ms[i]
 		if r.line.inSnapshot(at, ids[i]) || r.line.emptied(at, ids[i]) {
@@ -252,6 +254,9 @@ func (r *restore) record(ctx context.Context, rec commitlog.Record, at place) er
 		}
 		timestamp, _ := newestOf(m)
 		limit, leads := r.line.limit(at, ids[i])
+		if (!leads || timestamp > limit.Until) && len(m.Table.Views) > 0 && !slices.Contains(later, ids[i]) {
+			later = append(later, ids[i])
+		}
 		if timestamp > r.goal.Until || !leads {
 			r.stats.Later++
 			continue
@@ -260,6 +265,11 @@ func (r *restore) record(ctx context.Context, rec commitlog.Record, at place) er
 			r.stats.Abandoned++
 			continue
 		}
+		if view := m.Table.View; view != nil && (slices.Contains(later, view.Base) || removesAfter(m, limit.Time)) {
+			r.stats.Later++
+			continue
+		}
+		m.Entering = false // the row may have got more cells since
 		if err := r.to.Admit(m.Table); err != nil {
 			return err
 		}
@@ -270,6 +280,23 @@ func (r *restore) record(ctx context.Context, rec commitlog.Record, at place) er
 	}
 	r.stats.Mutations += len(keep)
 	return r.to.Apply(ctx, keep)
+}
+
+// removesAfter reports whether the update of a materialized view may have removed a row or a cell, or given a row its expiry, after a time in
+// Unix microseconds. Such an update has the timestamp of older data, so only its deletion time, in seconds, tells when it was made. Leaving
+// out an update of the last second does no harm, because the restored write to the base table derives it again.
+func removesAfter(m *request.Mutation, at int64) (removes bool) {
+	var x row.Row
+	// The mutation was validated when it was decoded.
+	_ = m.EachRow(&x, func([]byte) {
+		made := x.Liveness.Expiry
+		if x.Liveness.TTL != row.ExpiredTTL {
+			made -= int64(x.Liveness.TTL)
+		}
+		removes = removes || x.Liveness.TTL > 0 && made >= at/1e6 ||
+			slices.ContainsFunc(x.Cells, func(c row.Cell) bool { return c.IsTombstone() && c.Local >= at/1e6 })
+	})
+	return removes
 }
 
 // anyTable stands in for a table that the node lacks. Reading the timestamps of a mutation needs only an upper limit for the number of

@@ -26,6 +26,9 @@ type Mutation struct {
 	Data []byte
 	// Counter says that Data holds increments, which the leading replica turns into counter shards.
 	Counter bool
+	// Entering says that Data holds a whole row which enters a materialized view, and which may have left other cells there earlier.
+	// Versions up to 0.4.0 ignore it.
+	Entering bool
 	// Stats describes Data.
 	Stats row.Stats
 }

@@ -35,7 +35,7 @@ var nodeFiles = []string{
 	"commitlog-*.log", "changes-*.log", "*.hints", "keys.cache", "rows.cache", manifest.Name, manifest.RunName, "archived.journal",
 	"restored.journal", "compactions.journal", "checkpoint.journal", "queues.journal", "notices-*.journal", "waiting-*.journal", "history-*.journal",
 	"metadata.log.*", "init.pending", "init.progress", "decommission.done", "audit-*.log", "audit-*.jsonl", "queries-*.fql",
-	"last-copy.mark", "undelivered-*",
+	"last-copy.mark", "undelivered-*", "viewwrite-*.journal",
 }
 
 // Folder is the content of a node's data directories before a start.

@@ -2,11 +2,13 @@
 // type: View. It has no side effects.
 //
 // The result only depends on the base row and its timestamps. So view changes can be applied in any order and more than
-// once, and replicas with equal base rows get equal views. Source: org.apache.cassandra.db.view.ViewUpdateGenerator.
+// once, and replicas with equal base rows get equal views. The exception is the marker of a view that leaves out columns and
+// adds none to the key (see View.superseding). Source: org.apache.cassandra.db.view.ViewUpdateGenerator.
 package materialized
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -22,13 +24,13 @@ type View struct {
 	// This is the column of the view's primary key that is not in the base table's primary key, or nil.
 	extra *schema.Column
 	// This slice says, by column id, whether the view stores the column's cells.
-	cells []bool
-	token func(key []byte) token.Token
+	cells       []bool
+	partitioner token.Partitioner
 }
 
-// New returns the View for a view table and its base table. The callback "token" computes the token of a partition key.
-func New(base, table *schema.Table, token func(key []byte) token.Token) *View {
-	v := &View{base: base, table: table, cells: make([]bool, base.NextColumn), token: token}
+// New returns the View for a view table and its base table.
+func New(base, table *schema.Table, p token.Partitioner) *View {
+	v := &View{base: base, table: table, filters: filtersOf(base, table.View), cells: make([]bool, base.NextColumn), partitioner: p}
 	for _, c := range table.Regular {
 		v.cells[c.ID] = true
 	}
@@ -39,18 +41,14 @@ func New(base, table *schema.Table, token func(key []byte) token.Token) *View {
 			}
 		}
 	}
-	for _, term := range table.View.Where {
-		for _, f := range term.Filters {
-			v.filters = append(v.filters, request.Filter{Column: base.ByID[f.Column], Op: request.Op(f.Op), Value: f.Value, Values: f.Values})
-		}
-	}
 	return v
 }
 
-// Change holds a base row as it is before and after a write. Each version is merged from all sources, and has no deleted data. A version
-// is nil if the row does not exist at that point.
+// Change holds a base row as it is before and after a write. Each version is merged from all sources, has no deleted data, and may be
+// empty. Before is nil if a view is being built.
 type Change struct {
 	Key           []byte
+	Layout        *row.Layout // of the base table
 	Before, After *row.Row
 	// Deleted is the newest deletion that covers the row after the write. It may be a row, partition or range deletion.
 	Deleted row.Deletion
@@ -99,27 +97,22 @@ func (v *View) keyValue(column *schema.Column, key []byte, r *row.Row, e entry) 
 	return e.value
 }
 
-// Append appends the view's changes. The mutations share no memory with c.
+// Append appends the view's changes, of which there are none if the view's row stays the same. The mutations share no memory with c.
 func (v *View) Append(dst []request.Mutation, b *request.Builder, c *Change) []request.Mutation {
-	of := c.After
-	if of == nil {
-		of = c.Before
-	}
-	if of == nil || !v.matches(c.Key, of) {
+	if !v.matches(c.Key, c.After) {
 		return dst
 	}
 	was, is := v.entry(c.Before, c.Now), v.entry(c.After, c.Now)
 	was.there = was.there && v.keyLength(c.Key, c.Before, was) <= MaxKey
 	is.there = is.there && v.keyLength(c.Key, c.After, is) <= MaxKey
-	if was.there && (!is.there || !bytes.Equal(was.value, is.value)) {
+	if was.there && is.there && bytes.Equal(was.value, is.value) {
+		return v.update(dst, b, c, was, is)
+	}
+	if was.there {
 		dst = append(dst, v.remove(b, c, was))
 	}
-	switch {
-	case !is.there:
-	case was.there && bytes.Equal(was.value, is.value):
-		dst = append(dst, v.put(b, c, is, c.Before))
-	default:
-		dst = append(dst, v.put(b, c, is, nil))
+	if is.there {
+		dst = append(dst, v.insert(b, c, is))
 	}
 	return dst
 }
@@ -161,127 +154,93 @@ func (v *View) entry(r *row.Row, now int64) entry {
 
 // begin starts a mutation of the view in the builder, and opens the view row that corresponds to the base row r.
 func (v *View) begin(b *request.Builder, c *Change, r *row.Row, e entry) {
-	parts := make([][]byte, len(v.table.PartitionKey))
-	for i, column := range v.table.PartitionKey {
-		parts[i] = v.keyValue(column, c.Key, r, e)
+	parts := make([][]byte, 0, 4)
+	for _, column := range v.table.PartitionKey {
+		parts = append(parts, v.keyValue(column, c.Key, r, e))
 	}
 	key := request.JoinKey(parts)
-	var clustering [][]byte
+	clustering := make([][]byte, 0, 4)
 	for _, column := range v.table.Clustering {
 		clustering = append(clustering, v.keyValue(column, c.Key, r, e))
 	}
-	b.Reset(v.table, key, v.token(key))
+	b.Reset(v.table, key, v.partitioner.Token(key))
 	b.Row(clustering)
 	if !c.Deleted.IsLive() {
 		b.DeleteRow(c.Deleted)
 	}
 }
 
-// This method writes the view row for the new base row. The parameter "older" is the previous version of the base row. Cells that are
-// unchanged since that version are left out.
-func (v *View) put(b *request.Builder, c *Change, e entry, older *row.Row) request.Mutation {
+// insert writes the whole view row of a base row that enters the view.
+func (v *View) insert(b *request.Builder, c *Change, e entry) request.Mutation {
 	v.begin(b, c, c.After, e)
-	b.Liveness(v.marker(c.After, e, c.Now))
-	v.differences(b, older, c.After)
-	return b.Mutation()
+	b.Liveness(v.nextMarker(c, e))
+	v.differences(b, c, &row.Row{}, true)
+	m := b.Mutation()
+	simple := 0
+	for i := range c.After.Cells {
+		if x := &c.After.Cells[i]; x.Path == nil && v.has(x.Column) {
+			simple++
+		}
+	}
+	// A row with a cell for each column overwrites whatever it has left in the view.
+	m.Entering = v.extra != nil && simple < len(v.table.Regular)
+	return m
 }
 
-// This method removes the view row of the old base row. If a deletion in the base table is new enough, that deletion is applied to the
-// view row too. Otherwise the method writes an expired row marker. A deletion would go too far: it would still hide the row's older cells
-// if the row returned to the view later.
+// update appends the change of a row that stays in the view, unless the view shows nothing of that change.
+func (v *View) update(dst []request.Mutation, b *request.Builder, c *Change, was, is entry) []request.Mutation {
+	v.begin(b, c, c.After, is)
+	changed := v.differences(b, c, c.Before, true)
+	if !changed && v.stored(c.Before) == v.stored(c.After) && v.marker(c.Before, was, c.Now) == v.marker(c.After, is, c.Now) {
+		return dst
+	}
+	b.Liveness(v.nextMarker(c, is))
+	return append(dst, b.Mutation())
+}
+
+// remove removes the view row of the old base row. If a deletion in the base table is new enough, that deletion is applied to the view row
+// too. Otherwise remove writes an expired row marker. A deletion would go too far: it would still hide the row's older cells if the row
+// returned to the view later.
 func (v *View) remove(b *request.Builder, c *Change, e entry) request.Mutation {
 	v.begin(b, c, c.Before, e)
-	if at := v.removedAt(c, e); at > c.Deleted.Timestamp {
-		b.Liveness(row.Liveness{Timestamp: at, TTL: row.ExpiredTTL, Expiry: c.Local})
-	}
-	if c.After != nil {
-		v.differences(b, c.Before, c.After)
-	}
+	b.Liveness(v.lastMarker(c, e))
+	v.differences(b, c, c.Before, false)
 	return b.Mutation()
 }
 
-// This method writes those cells of the row r that the view stores. It skips a cell that is identical in "older", the previous version of
-// the row. That version may be nil.
-func (v *View) differences(b *request.Builder, older, r *row.Row) {
-	for _, d := range r.Complex {
-		if v.has(d.Column) {
+// differences writes the cells and collection deletions of the new base row that the view stores and that the row "older" lacks. It leaves
+// out live cells unless "live" is set. It reports whether it has written anything.
+func (v *View) differences(b *request.Builder, c *Change, older *row.Row, live bool) (written bool) {
+	for _, d := range c.After.Complex {
+		if v.has(d.Column) && !slices.Contains(older.Complex, d) {
 			b.DeleteComplex(d.Column, d.Deletion)
+			written = true
 		}
 	}
+	old := cellFinder{c.Layout, older.Cells}
+	for i := range c.After.Cells {
+		if x := &c.After.Cells[i]; v.has(x.Column) && (live || !x.IsLive(c.Now)) && !identical(old.find(x), x) {
+			b.Lend(*x)
+			written = true
+		}
+	}
+	return written
+}
+
+// identical reports whether two cells with the same column and path are the same. The first may be nil.
+func identical(a, b *row.Cell) bool {
+	return a != nil && a.Timestamp == b.Timestamp && a.TTL == b.TTL && a.Local == b.Local && bytes.Equal(a.Value, b.Value)
+}
+
+// stored counts the cells of a base row that the view stores.
+func (v *View) stored(r *row.Row) (n int) {
 	for i := range r.Cells {
-		if x := &r.Cells[i]; v.has(x.Column) && (older == nil || !holds(older, x)) {
-			b.Cell(*x)
+		if v.has(r.Cells[i].Column) {
+			n++
 		}
 	}
+	return n
 }
 
 // has reports whether the view stores the cells of a column.
 func (v *View) has(id schema.ColumnID) bool { return int(id) < len(v.cells) && v.cells[id] }
-
-// holds reports whether the row r has a cell that is identical to c.
-func holds(r *row.Row, c *row.Cell) bool {
-	for i := range r.Cells {
-		x := &r.Cells[i]
-		if x.Column == c.Column && bytes.Equal(x.Path, c.Path) {
-			return x.Timestamp == c.Timestamp && x.TTL == c.TTL && x.Local == c.Local && bytes.Equal(x.Value, c.Value)
-		}
-	}
-	return false
-}
-
-// This method returns the row marker of the view row. If the view's primary key has a column that the base table's primary key lacks, the
-// marker lives as long as that column's value. Otherwise the view row gets the marker of the base row. In that case, live cells of base
-// columns that the view does not select also keep the view row alive.
-func (v *View) marker(r *row.Row, e entry, now int64) row.Liveness {
-	if v.extra != nil {
-		return livenessOf(e.cell)
-	}
-	if v.table.View.All {
-		return r.Liveness
-	}
-	out := r.Liveness
-	at, lasts := out.Timestamp, out.IsLive(now) && out.TTL == 0
-	var longest *row.Cell
-	for i := range r.Cells {
-		c := &r.Cells[i]
-		if v.has(c.Column) || !c.IsLive(now) {
-			continue
-		}
-		at = max(at, c.Timestamp)
-		if c.TTL == 0 {
-			lasts = true
-		} else if longest == nil || c.Local > longest.Local {
-			longest = c
-		}
-	}
-	switch {
-	case lasts:
-		return row.Liveness{Timestamp: at, Expiry: row.NoLocal}
-	case longest != nil && (!out.IsLive(now) || longest.Local > out.Expiry):
-		return row.Liveness{Timestamp: at, TTL: longest.TTL, Expiry: longest.Local}
-	}
-	return out
-}
-
-// livenessOf returns a row marker that lives as long as a cell.
-func livenessOf(c *row.Cell) row.Liveness {
-	return row.Liveness{Timestamp: c.Timestamp, TTL: c.TTL, Expiry: c.Local}
-}
-
-// removedAt returns the timestamp for the expired row marker that removes a view row. It is the greatest timestamp that View.marker may
-// have used for this row.
-func (v *View) removedAt(c *Change, e entry) int64 {
-	if v.extra != nil {
-		return max(e.cell.Timestamp, c.Deleted.Timestamp)
-	}
-	at := max(c.Before.Liveness.Timestamp, c.Deleted.Timestamp)
-	if v.table.View.All {
-		return at
-	}
-	for i := range c.Before.Cells {
-		if x := &c.Before.Cells[i]; !v.has(x.Column) {
-			at = max(at, x.Timestamp)
-		}
-	}
-	return at
-}

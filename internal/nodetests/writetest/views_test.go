@@ -1,0 +1,185 @@
+package writetest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
+)
+
+// withViews runs a test in virtual time, on nodes that allow views and store no hints.
+func withViews(t *testing.T, nodes int, test func(r *rig)) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		test(start(t, nodes, "materialized_views_enabled: true\nhinted_handoff_enabled: false\n"))
+	})
+}
+
+// pages returns the sorted rows of a SELECT JSON, which it reads through a node in pages of two.
+func (r *rig) pages(node int, level cql.Consistency, text string) (rows []string) {
+	r.T.Helper()
+	q := wire.Query{Text: []byte(text), QueryParams: wire.QueryParams{Consistency: level, Flags: wire.FlagPageSize, PageSize: 2}}
+	for {
+		res, err := r.conns[node].Do(wire.OpQuery, q.Append(nil, cql.V4))
+		r.must(err)
+		for _, cells := range res.Rows {
+			rows = append(rows, string(cells[0]))
+		}
+		if res.PagingState == nil || len(rows) > 1000 {
+			return slices.Sorted(slices.Values(rows))
+		}
+		q.Flags, q.PagingState = q.Flags|wire.FlagPagingState, res.PagingState
+	}
+}
+
+// TestEmptyViewKey follows the partition with the empty key through pages, a flush, a repair, a join and a decommission.
+func TestEmptyViewKey(t *testing.T) {
+	withViews(t, 2, func(r *rig) {
+		r.Run(r.conns[0], "CREATE TABLE ks.members (id int PRIMARY KEY, nick text, note text)",
+			"CREATE MATERIALIZED VIEW ks.by_nick AS SELECT * FROM ks.members WHERE id IS NOT NULL AND nick IS NOT NULL PRIMARY KEY (nick, id)")
+		write := func(from, to int, level cql.Consistency) {
+			for id := from; id < to; id++ {
+				text := fmt.Sprintf("INSERT INTO ks.members (id, nick) VALUES (%d, '%s')", id%12, []string{"", "", "a", "", "b"}[id%5])
+				q := wire.Query{Text: []byte(text), QueryParams: wire.QueryParams{Consistency: level}}
+				_, err := r.conns[0].Do(wire.OpQuery, q.Append(nil, cql.V4))
+				r.must(err)
+			}
+		}
+		same := func(when string, node int, level cql.Consistency) {
+			r.T.Helper()
+			want := r.pages(node, level, "SELECT JSON id, nick FROM ks.members")
+			if got := r.pages(node, level, "SELECT JSON id, nick FROM ks.by_nick"); len(want) != 12 || !slices.Equal(got, want) {
+				r.T.Fatalf("%s, the view has %s, and its table %s", when, got, want)
+			}
+		}
+		r.must(r.Nodes[1].Kill())
+		time.Sleep(time.Minute)
+		write(0, 12, cql.One)
+		same("in memory", 0, cql.One)
+		r.Tool(0, "flush")
+		same("after a flush", 0, cql.One)
+
+		r.must(r.Revive(r.T.Context(), r.Nodes[1]))
+		r.conns[1] = r.dial(1, client.Options{User: "cassandra", Password: "cassandra"})
+		r.Tool(0, "repair --full ks by_nick")
+		r.Tool(1, "flush")
+		if rows := r.pages(1, cql.One, "SELECT JSON id, nick FROM ks.by_nick"); len(rows) != 12 {
+			r.T.Fatalf("the repair has brought %s", rows)
+		}
+		r.Tool(0, "repair --full ks")
+		same("after a repair", 1, cql.All)
+
+		_, err := r.Add(r.T.Context())
+		r.must(err)
+		write(12, 30, cql.All)
+		time.Sleep(time.Second)
+		same("after a join", 0, cql.All)
+		r.must(r.Remove(r.T.Context(), r.Nodes[0]))
+		same("after a decommission", 1, cql.One)
+	})
+}
+
+const viewOfT = "CREATE MATERIALIZED VIEW ks.by_v AS SELECT k, c, v, l FROM ks.t WHERE k IS NOT NULL AND c IS NOT NULL AND v IS NOT NULL PRIMARY KEY (v, k, c)"
+
+// TestNodeWithViewIsValid verifies the record of a view's build. That record has the view's id, which is no valid text, in a column of text.
+func TestNodeWithViewIsValid(t *testing.T) {
+	withViews(t, 1, func(r *rig) {
+		r.Run(r.conns[0], viewOfT+" WITH id = ffffffff-ffff-4fff-bfff-ffffffffffff")
+		time.Sleep(time.Second)
+		r.Tool(0, "flush")
+		r.Tool(0, "verify -f -e")
+	})
+}
+
+// TestViewWriteLeavesConnectionFree sends a read behind a write that has to wait for the disk before it can update its view.
+func TestViewWriteLeavesConnectionFree(t *testing.T) {
+	withViews(t, 1, func(r *rig) {
+		r.Run(r.conns[0], "ALTER TABLE ks.t ADD body text", strings.Replace(viewOfT, "v, l", "v, body", 1))
+		_, err := r.try(0, nil, "INSERT INTO ks.t (k, c, body) VALUES (1, 1, '%s')", strings.Repeat("x", 1<<20))
+		r.must(err)
+		r.Nodes[0].SlowDisk(50 * time.Millisecond)
+		defer r.Nodes[0].Heal()
+		began := time.Now()
+		var took [2]time.Duration
+		requests := []client.Request{query(nil, "UPDATE ks.t SET v = 1 WHERE k = 1 AND c = 1"), query(nil, "SELECT v FROM ks.t WHERE k = 2 AND c = 1")}
+		r.must(r.conns[0].SendAll(requests, func(i int, refusal error) {
+			r.must(refusal)
+			took[i] = time.Since(began)
+		}))
+		if took[1] >= 50*time.Millisecond || took[0] < 100*time.Millisecond {
+			r.T.Errorf("the write takes %v, and the read %v", took[0], took[1])
+		}
+	})
+}
+
+// TestViewsFollowTheRing writes to a table with views while nodes are killed, join and leave. No view is repaired.
+func TestViewsFollowTheRing(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	for seed := range harness.Seeds(t, 1) {
+		harness.Bubble(t, func(t *testing.T) { viewsFollowTheRing(start(t, 3, "materialized_views_enabled: true\n"), harness.Rand(seed).IntN) })
+	}
+}
+
+func viewsFollowTheRing(r *rig, draw func(int) int) {
+	views := map[string]struct{ key, columns string }{
+		"turned": {"c, k", "k, c, v, w, x, s"}, "by_v": {"v, k, c", "k, c, v, w, x, s"}, "some_by_v": {"k, v, c", "k, c, v, w"},
+	}
+	r.Run(r.conns[0], "CREATE KEYSPACE mv WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}",
+		"CREATE TABLE mv.t (k int, c int, v int, w int, x int, s set<int>, PRIMARY KEY (k, c))")
+	for name, v := range views {
+		r.Run(r.conns[0], fmt.Sprintf("CREATE MATERIALIZED VIEW mv.%s AS SELECT %s FROM mv.t WHERE %s IS NOT NULL PRIMARY KEY (%s)",
+			name, v.columns, strings.ReplaceAll(v.key, ",", " IS NOT NULL AND"), v.key))
+	}
+	write := func(count int) {
+		for range count {
+			value := []string{"1", "2", "3", "null"}[draw(4)]
+			change := []string{"v = " + value, "v = " + value, "w = " + value, "x = " + value, "s = s + {1}", "s = {2}"}[draw(6)]
+			text := fmt.Sprintf("UPDATE mv.t USING TTL %d SET %s WHERE k = %d AND c = %d", []int{0, 0, 30, 5000}[draw(4)], change, draw(8), draw(3))
+			if draw(8) == 0 {
+				text = fmt.Sprintf("DELETE FROM mv.t WHERE k = %d%s", draw(8), []string{"", " AND c = 1", " AND c > 0"}[draw(3)])
+			}
+			q := wire.Query{Text: []byte(text), QueryParams: wire.QueryParams{Consistency: cql.One}}
+			_, _ = r.conns[0].Do(wire.OpQuery, q.Append(nil, cql.V4)) // a failed write may take effect, in the table and in its views
+			time.Sleep(20 * time.Millisecond)
+		}
+	}
+	members, ctx := slices.Clone(r.Nodes[1:]), r.T.Context() // the first node is the coordinator
+	for range 3 {
+		write(30)
+		var writers sync.WaitGroup
+		i, step := draw(len(members)), draw(3)
+		writers.Go(func() { write(100) })
+		switch {
+		case step == 0:
+			r.must(members[i].Kill())
+			time.Sleep(time.Second)
+			r.must(r.Revive(ctx, members[i]))
+		case step == 1 && len(members) > 2:
+			r.must(r.Remove(ctx, members[i]))
+			members = slices.Delete(members, i, i+1)
+		default:
+			added, err := r.Add(ctx)
+			r.must(err)
+			members = append(members, added)
+		}
+		writers.Wait()
+		time.Sleep(2 * time.Minute) // for hints and batch logs
+		r.pages(0, cql.All, "SELECT JSON * FROM mv.t")
+		time.Sleep(time.Second) // for the view updates of read repairs
+		for name, v := range views {
+			want := r.pages(0, cql.All, "SELECT JSON "+v.columns+", writetime(w) FROM mv.t")
+			want = slices.DeleteFunc(want, func(row string) bool { return strings.Contains(v.key, "v") && strings.Contains(row, `"v": null`) })
+			if got := r.pages(0, cql.All, "SELECT JSON "+v.columns+", writetime(w) FROM mv."+name); len(want) == 0 || !slices.Equal(got, want) {
+				r.T.Fatalf("the view %s has\n%s\nand not\n%s", name, strings.Join(got, "\n"), strings.Join(want, "\n"))
+			}
+		}
+	}
+}
