@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner/function"
+	"github.com/helenusdb/helenus/storage/request"
 )
 
 // createView plans CREATE MATERIALIZED VIEW. Values in its WHERE clause are evaluated once, when the view is created.
@@ -106,6 +108,37 @@ func (s *scope) viewFilters(r *ast.Relation) ([]schema.ViewFilter, error) {
 		// A relation on a tuple of one column, such as "(c) > (1)", means the same as "c > 1".
 		x.multi = false
 	}
+	if len(x.columns) > 1 && x.kind != isEQ && len(x.except) == 0 {
+		return s.viewTupleFilters(x)
+	}
+	return s.viewColumnFilters(x)
+}
+
+// viewTupleFilters evaluates a range of tuples, or a list of them. See schema.ViewTerm.ComparesTuples.
+func (s *scope) viewTupleFilters(x *restriction) (out []schema.ViewFilter, err error) {
+	add := func(op request.Op, tuples ...tupleValue) {
+		f := schema.ViewFilter{Column: x.columns[0].ID, Op: uint8(op)}
+		for _, tuple := range tuples {
+			components, failed := s.viewColumnFilters(&restriction{kind: isEQ, columns: x.columns, values: []tupleValue{tuple}})
+			f.Values = sliceutil.Append(f.Values, components, func(c schema.ViewFilter) []byte { return c.Value })
+			err = cmp.Or(err, failed)
+		}
+		out = append(out, f)
+	}
+	if x.kind == isIN {
+		add(request.OpIN, x.values...)
+	}
+	if x.start != nil {
+		add(boundOp(request.OpGT, request.OpGE, x.start), x.start.tupleValue)
+	}
+	if x.end != nil {
+		add(boundOp(request.OpLT, request.OpLE, x.end), x.end.tupleValue)
+	}
+	return out, err
+}
+
+// viewColumnFilters evaluates a restriction that compares each of its columns separately.
+func (s *scope) viewColumnFilters(x *restriction) ([]schema.ViewFilter, error) {
 	var out []schema.ViewFilter
 	for _, term := range x.asFilters() {
 		if slices.ContainsFunc(append(slices.Clone(term.values), term.value), func(t Term) bool { return t != nil && !isFixed(t) }) {

@@ -36,6 +36,10 @@ func FormatOf(c Change) byte {
 func formatOfTables(tables ...*Table) byte {
 	switch {
 	case slices.ContainsFunc(tables, func(t *Table) bool {
+		return t.View != nil && slices.ContainsFunc(t.View.Where, ViewTerm.ComparesTuples)
+	}):
+		return tupleFormat
+	case slices.ContainsFunc(tables, func(t *Table) bool {
 		return t.Options.ByColumn() || slices.ContainsFunc(t.Indexes, (*Index).hasRecentChain)
 	}):
 		return columnFormat
@@ -52,7 +56,7 @@ func formatOfTables(tables ...*Table) byte {
 }
 
 // newestFormat is the greatest result of FormatOf.
-const newestFormat = columnFormat
+const newestFormat = tupleFormat
 
 const (
 	opPutKeyspace = iota + 1

@@ -40,13 +40,23 @@ type ViewTerm struct {
 	Filters []ViewFilter
 }
 
+// ComparesTuples reports whether the term compares several columns at once, by IN or by their order. Each of its filters then has the
+// components of its tuples in Values. An equality of tuples has one filter for each column instead.
+func (x ViewTerm) ComparesTuples() bool {
+	const opEQ = 0
+	return len(x.Columns) > 1 && len(x.Filters) > 0 && x.Filters[0].Op != opEQ
+}
+
+// tupleFormat is the first format version that has views whose terms compare tuples.
+const tupleFormat = 14
+
 // ViewFilter compares a primary key column of the base table with constants. Op is a request.Op; its number is stored
 // in the schema.
 type ViewFilter struct {
 	Column ColumnID
 	Op     uint8
 	Value  []byte
-	Values [][]byte // for IN
+	Values [][]byte // for IN, and for ViewTerm.ComparesTuples
 }
 
 // IsStrict reports whether rows of t exist only as long as their row markers are live.

@@ -34,9 +34,10 @@ const (
 	V11 Version = 11 // change feeds with altered tables, chosen columns, a topic prefix, expiries or exact keys
 	V12 Version = 12 // joint moves in the metadata log (cluster/metadata/joint.go), records of single repairs, and analyzers other than STANDARD
 	V13 Version = 13 // ColumnCompressor in the schema and in SSTables (storage/internal/columnar), and analyzers with the filters of a language
+	V14 Version = 14 // materialized views that filter by a tuple of columns
 
 	// Newest is the latest version that this program knows.
-	Newest = V13
+	Newest = V14
 )
 
 // NewerError says that a file or folder has a version that this program does not know.

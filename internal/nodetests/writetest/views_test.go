@@ -86,6 +86,27 @@ func TestEmptyViewKey(t *testing.T) {
 	})
 }
 
+// TestViewFiltersByTuples expects in each view the rows that its WHERE clause selects from the table.
+func TestViewFiltersByTuples(t *testing.T) {
+	withViews(t, 1, func(r *rig) {
+		r.Run(r.conns[0], "CREATE TABLE ks.bills (k int, a int, b int, PRIMARY KEY (k, a, b)) WITH CLUSTERING ORDER BY (a ASC, b DESC)")
+		filters := []string{"(a, b) >= (1, 1)", "(a, b) > (1, 1)", "(a, b) <= (1, 1)", "(a, b) < (2, 1) AND (a, b) > (0, 1)", "(a, b) = (1, 2)",
+			"(a, b) IN ((0, 2), (2, 0))"}
+		for i, where := range filters {
+			r.Run(r.conns[0], fmt.Sprintf("CREATE MATERIALIZED VIEW ks.v%d AS SELECT * FROM ks.bills WHERE k IS NOT NULL AND %s PRIMARY KEY (b, a, k)", i, where))
+		}
+		for n := range 9 {
+			r.do(0, nil, "INSERT INTO ks.bills (k, a, b) VALUES (1, %d, %d)", n/3, n%3)
+		}
+		for i, where := range filters {
+			want := r.pages(0, cql.One, "SELECT JSON a, b FROM ks.bills WHERE k = 1 AND "+where)
+			if got := r.pages(0, cql.One, fmt.Sprint("SELECT JSON a, b FROM ks.v", i)); len(want) == 0 || !slices.Equal(got, want) {
+				r.T.Errorf("%s: the view has %s, and not %s", where, got, want)
+			}
+		}
+	})
+}
+
 const viewOfT = "CREATE MATERIALIZED VIEW ks.by_v AS SELECT k, c, v, l FROM ks.t WHERE k IS NOT NULL AND c IS NOT NULL AND v IS NOT NULL PRIMARY KEY (v, k, c)"
 
 // TestNodeWithViewIsValid verifies the record of a view's build. That record has the view's id, which is no valid text, in a column of text.
@@ -124,7 +145,9 @@ func TestViewsFollowTheRing(t *testing.T) {
 	harness.Tier2(t)
 	t.Parallel()
 	for seed := range harness.Seeds(t, 1) {
-		harness.Bubble(t, func(t *testing.T) { viewsFollowTheRing(start(t, 3, "materialized_views_enabled: true\n"), harness.Rand(seed).IntN) })
+		harness.Bubble(t, func(t *testing.T) {
+			viewsFollowTheRing(start(t, 3, "materialized_views_enabled: true\n"), harness.Rand(seed).IntN)
+		})
 	}
 }
 
