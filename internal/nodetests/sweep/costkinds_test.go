@@ -231,6 +231,7 @@ var unmeasured = map[string]string{
 	"Relevel":                              "only the offline tools do it",
 	"publishChanges archiver.Run start.go": "they follow the commit log",
 	"health.go":                            "it follows the number of nodes",
+	"viewsteps.go":                         "it repeats one write; BenchmarkViewGrowth in storage measures that",
 	"ExpireRestores":                       "it lists one folder of each table, and the files that restores have left there",
 	"saver.Run":                            "it follows the size of the caches",
 	"joint.go widenWhenPossible ExplainChange": "they read only the metadata and the list of recent statements",
