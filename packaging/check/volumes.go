@@ -71,6 +71,8 @@ func (c changes) cases() map[string][]use {
 			steps("another service's closed folder", small.at("/bitnami").offline("mkdir -m 700 /bitnami/data; touch /bitnami/data/PG_VERSION; chown -R 1001 /bitnami/data"),
 				small.at("/bitnami").as("1234").refuses("If that folder is another program's, set HELENUS_DATA_DIR"),
 				small.at("/bitnami").serveAtOnce, shell("not logged /bitnami/data; [ $(stat -c %u /bitnami/data) = 1001 ]")),
+			steps("root hands over the log beside the data", bitnami.of("0.4.0").at("/bitnami/cassandra/data").as("1234").serve, fill,
+				small.at("/bitnami/cassandra").serveAtOnce, hasRows),
 			steps("a second node in a folder of its own", small.serve, fill, small.with("HELENUS_DATA_DIR="+home+"/two").serve, shell("not loaded")),
 			steps("a chosen folder above the data", small.serve, fill, small.with("HELENUS_DATA_DIR="+home).serve, hasRows),
 			steps("a copy of the data folder alone", small.serve, fill, small.offline("cd "+home+"; mkdir far; cp -a data far; rm -r data"),
