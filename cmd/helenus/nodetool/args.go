@@ -54,9 +54,15 @@ func (p *parsed) value(name string) string {
 	return ""
 }
 
-// list returns all values of an option that may be repeated, and whose values may be lists with commas.
-func (p *parsed) list(name string) []string {
-	return strings.Fields(strings.ReplaceAll(strings.Join(p.values[name], ","), ",", " "))
+// list returns all values of an option that may be repeated, and whose values may be lists with commas. A value may contain
+// spaces, as the name of a data center does.
+func (p *parsed) list(name string) (values []string) {
+	for value := range strings.SplitSeq(strings.Join(p.values[name], ","), ",") {
+		if value = strings.TrimSpace(value); value != "" {
+			values = append(values, value)
+		}
+	}
+	return values
 }
 
 // parse accepts options and parameters in any order. Everything after -- is a parameter. If two of the known options share a name, the

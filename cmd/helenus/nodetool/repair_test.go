@@ -1,6 +1,7 @@
 package nodetool
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -65,5 +66,16 @@ func TestRepair(t *testing.T) {
 		if asked := strings.Join(n.asked, "\n"); out != v.out || asked != v.asked || !strings.Contains(errs, v.errs) || failed != (code != 0) {
 			t.Errorf("%s: exit code %d, %q, asked %q, errors %q", v.line, code, out, asked, errs)
 		}
+	}
+}
+
+// TestNamesWithSpaces checks that only commas separate the names in a list.
+func TestNamesWithSpaces(t *testing.T) {
+	p, err := parse(repairOptions, []string{"-dc", "US East", "-dc", "EU West, b,"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := p.list("-dc"); !slices.Equal(got, []string{"US East", "EU West", "b"}) {
+		t.Errorf("the data centers are %q", got)
 	}
 }
