@@ -324,6 +324,36 @@ func TestRefusedFilesNeverLoad(t *testing.T) {
 	}
 }
 
+// TestInaccessibleFilesStay starts an engine to which the system denies what an operator has copied in. The start must fail, and the next one
+// must load all files.
+func TestInaccessibleFilesStay(t *testing.T) {
+	for _, c := range []struct {
+		op   vfs.Op
+		file string
+		err  error
+	}{
+		{vfs.OpOpen, "-big-", syscall.EACCES}, {vfs.OpOpen, "-2-big-", syscall.EMFILE}, {vfs.OpRead, "-big-", syscall.EIO}, {vfs.OpLink, "-big-", syscall.EACCES},
+	} {
+		s := newScene(t)
+		errorsOf(t, s.e.Close())
+		s.copyIn(s.mem)
+		e, err := Open("/d", sceneOptions(&vfs.Faulty{FS: s.mem, Hook: func(op vfs.Op, name string) error {
+			if op == c.op && strings.Contains(name, c.file) {
+				return c.err
+			}
+			return nil
+		}}, 1))
+		errorsOf(t, err)
+		if _, err := e.Replay(snapshotOf(s.table)); !errors.Is(err, c.err) {
+			t.Errorf("%+v: the start ends with %v", c, err)
+		}
+		errorsOf(t, e.Close())
+		if rows, left := s.restart(s.mem, sceneOptions(s.mem, 1)); rows != broughtRows || len(left) > 0 {
+			t.Errorf("%+v: the next start has %q, and leaves %+v", c, rows, left)
+		}
+	}
+}
+
 // TestLeftoversOfOlderVersions gives a start the folders that version 0.3.0 could leave, and one into which an operator has linked old files.
 func TestLeftoversOfOlderVersions(t *testing.T) {
 	link := func(s *scene) {

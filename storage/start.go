@@ -103,7 +103,9 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		}
 		return stats, nil
 	}
-	e.transfers.Adopt(&stats.Adoption, e.hooks.Load().admit)
+	if err := e.transfers.Adopt(&stats.Adoption, e.hooks.Load().admit); err != nil {
+		return stats, err
+	}
 	for st := range e.tables.All().Values() {
 		e.indexer.Check(st)
 	}

@@ -2,13 +2,18 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"path"
+	"slices"
+	"syscall"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // Adoption reports what the engine did at startup with the SSTables that an operator had put into the folders of tables.
@@ -48,28 +53,41 @@ func (tr *Service) refresh(ctx context.Context, table schema.UUID, o ImportOptio
 }
 
 // FinishAdoption loads the SSTables of a table in Adoption.ToRefresh, and returns their number. It sets aside those that it cannot load,
-// unless ctx has ended the start.
+// unless ctx has ended the start, or the system has denied access to them.
 func (tr *Service) FinishAdoption(ctx context.Context, table schema.UUID) (int, error) {
 	count, err := tr.refresh(ctx, table, ImportOptions{})
-	if st := tr.tables.Get(table); st != nil && ctx.Err() == nil {
+	if st := tr.tables.Get(table); st != nil && ctx.Err() == nil && !inaccessible(err) {
 		st.SetUnlistedAside(folder.WhyNotLoaded)
 	}
 	return count, err
 }
 
+// inaccessible reports whether the operating system has refused to read or link a file. That says nothing against the file's content.
+func inaccessible(err error) bool {
+	_, ofSystem := errors.AsType[syscall.Errno](err)
+	return ofSystem && !errors.Is(err, fs.ErrNotExist) && !vfs.IsFull(err)
+}
+
 // Adopt imports the SSTables that were put into table folders before the node started. An SSTable is set aside if it cannot be imported,
-// or if the callback "admit" returns an error for the SSTable's table.
-func (tr *Service) Adopt(stats *Adoption, admit func(*schema.Table) error) {
+// or if the callback "admit" returns an error for the SSTable's table. If the system denies access to an SSTable, Adopt fails and leaves it
+// for the next start, because the table would otherwise be served without its rows.
+func (tr *Service) Adopt(stats *Adoption, admit func(*schema.Table) error) error {
 	for st := range tr.tables.All().Values() {
 		if st.Tidy {
 			continue
 		}
-		if postponed := tr.adopt(st, stats, admit); postponed {
+		postponed := tr.adopt(st, stats, admit)
+		if i := slices.IndexFunc(stats.Left, inaccessible); i >= 0 {
+			return fmt.Errorf("cannot load the SSTables that were copied into a table's folder: %w. Give the node's user access to them "+
+				"and to the folder, or move them away", stats.Left[i])
+		}
+		if postponed {
 			stats.ToRefresh = append(stats.ToRefresh, st.Schema())
 		} else {
 			st.SetUnlistedAside(folder.WhyNotLoaded)
 		}
 	}
+	return nil
 }
 
 // adopt imports the unlisted SSTables of one table, or reports that they must wait for the views on other nodes.
@@ -103,7 +121,8 @@ func (tr *Service) adopt(st *table.Store, stats *Adoption, admit func(*schema.Ta
 		}
 		list = append(list, w)
 	}
-	if len(list) == 0 {
+	// A part of the SSTables must not be loaded while the rest waits, because the rest may hold its tombstones.
+	if len(list) == 0 || slices.ContainsFunc(stats.Left, inaccessible) {
 		return false
 	}
 	if err := tr.takeExamined(context.Background(), st, st.Dir, list, false, func() bool { return true }); err != nil {
