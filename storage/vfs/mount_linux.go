@@ -9,9 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Mount implements FS. The result names the boot of the kernel and the device. A disk can also fail and be mounted again within one boot.
-// ext4, XFS and F2FS then make their folder in /sys/fs anew, so the result includes that folder's inode. The kernel's mount id would not
-// do, because it changes with each start of a container.
+// Mount implements FS. The result names the boot of the kernel, the device, and the mount of that device, because a disk can fail and be
+// mounted again within one boot.
 func (OS) Mount(dir string) string {
 	var st unix.Stat_t
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
@@ -20,13 +19,28 @@ func (OS) Mount(dir string) string {
 	}
 	number := uint64(st.Dev) //nolint:unconvert // some processors have a narrower type
 	device := fmt.Sprintf("%d:%d", unix.Major(number), unix.Minor(number))
-	mount := strings.TrimSpace(string(boot)) + " " + device
-	if link, err := os.Readlink("/sys/dev/block/" + device); err == nil {
-		for _, driver := range []string{"ext4", "xfs", "f2fs"} {
-			if unix.Stat(filepath.Join("/sys/fs", driver, filepath.Base(link)), &st) == nil {
-				return fmt.Sprint(mount, " ", st.Ino)
-			}
+	mark := mountMark("/sys", device, dir)
+	if mark == "" {
+		return ""
+	}
+	return strings.TrimSpace(string(boot)) + " " + device + " " + mark
+}
+
+// mountMark returns something that no later mount of a folder's device repeats within one boot, or "" if the kernel offers nothing of the kind.
+//
+// Many file systems make a folder for their device below /sys/fs at each mount. Its inode is the best mark, because it outlives a container.
+// The kernel's unique mount id, which exists from Linux 6.8 on, also changes with each start of a container.
+func mountMark(sys, device, dir string) string {
+	if link, err := os.Readlink(filepath.Join(sys, "dev/block", device)); err == nil {
+		var st unix.Stat_t
+		folders, _ := filepath.Glob(filepath.Join(sys, "fs/*", filepath.Base(link))) // without a match, the mount id serves
+		if len(folders) == 1 && unix.Stat(folders[0], &st) == nil {
+			return fmt.Sprint(st.Ino)
 		}
 	}
-	return mount
+	var st unix.Statx_t
+	if unix.Statx(unix.AT_FDCWD, dir, 0, unix.STATX_MNT_ID_UNIQUE, &st) != nil || st.Mask&unix.STATX_MNT_ID_UNIQUE == 0 {
+		return ""
+	}
+	return fmt.Sprint("mount ", st.Mnt_id)
 }
