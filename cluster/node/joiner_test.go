@@ -58,7 +58,7 @@ func TestDeadJoiner(t *testing.T) {
 }
 
 // TestJoinerWithoutMove kills nodes that are listed without tokens, while no move of theirs is running. The cluster must forget those that
-// were joining, and no others.
+// were joining, and no others. A node that only waits for its turn must have time for a reboot.
 func TestJoinerWithoutMove(t *testing.T) {
 	harness.Tier2(t)
 	const patience = 3 * time.Second
@@ -67,7 +67,11 @@ func TestJoinerWithoutMove(t *testing.T) {
 		// play adds a node, and returns it.
 		play func(g *growing) *Node
 	}{
-		"dead before its move": {false, func(g *growing) *Node { return g.killed(g.add()) }},
+		"rebooting before its move": {true, func(g *growing) *Node { return g.killed(g.add()) }},
+		"dead before its move": {false, func(g *growing) *Node {
+			defer time.Sleep(25 * patience)
+			return g.killed(g.add())
+		}},
 		"dead before its replacement of a node": {false, func(g *growing) *Node {
 			g.replace = g.killed(g.nodes[2]).self.Internode
 			return g.killed(g.add())
@@ -87,6 +91,8 @@ func TestJoinerWithoutMove(t *testing.T) {
 			entering.Wait()
 			g.kill(joiners[0])
 			g.kill(joiners[1])
+			harness.Await(g.t, "both are seen to be down", func() bool { return len(g.nodes[0].view.LivePeers()) == 2 })
+			time.Sleep(patience / 3)
 			g.must(g.nodes[0].Members.CancelMove(g.t.Context(), joiners[0].self.ID.String()))
 			return joiners[1]
 		}},

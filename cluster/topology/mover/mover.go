@@ -44,7 +44,7 @@ type Options struct {
 	// Work runs a job in the background. It calls "done" when the job has returned, even if the job was cancelled.
 	Work func(job func(context.Context) error, done func(error)) (cancel func())
 	// JoinerPatience is how long a joining node may be down before its join is cancelled. 0 means a minute. The limit is needed because
-	// writes depend on the joining node while the join lasts.
+	// writes depend on the joining node while the join lasts. A node that only waits for its turn gets waiterFactor times as long.
 	JoinerPatience time.Duration
 	// Widen tries in the background to bring the cluster to metadata.WideFormat. If it is nil, this node asks for no joint move.
 	Widen func()
@@ -62,6 +62,9 @@ const (
 	askWait   = 2 * time.Second
 	// refusedRetry is the delay before a job is retried after a failure that only an operator can fix.
 	refusedRetry = 5 * time.Minute
+	// waiterFactor lets a node that waits for its turn outlast a reboot. No write depends on such a node, but it cannot stay for good,
+	// because TRUNCATE needs all nodes.
+	waiterFactor = 30
 )
 
 // Mover is the state machine that carries out this node's part in moves. All its methods except Fence must be called on the goroutine that
@@ -87,7 +90,7 @@ type Mover struct {
 	proposed map[metadata.MoveStep]bool
 	polls    map[question]*poll
 	job      job
-	// absent records when each joining node that is now down was first seen to be down.
+	// absent records, for each joining node that is now down, when its join will be cancelled.
 	absent map[schema.UUID]time.Time
 	// fence is the epoch of this node's latest cleanup. Requests with older epochs are refused.
 	fence atomic.Uint64
@@ -181,7 +184,7 @@ func (m *Mover) Look() {
 	}
 }
 
-// watchJoiners cancels the joins and replacements of nodes that have been down for longer than JoinerPatience.
+// watchJoiners cancels the joins and replacements of nodes that have been down for too long. See Options.JoinerPatience.
 func (m *Mover) watchJoiners(s *metadata.State) {
 	before, now := m.absent, m.env.Now()
 	m.absent = map[schema.UUID]time.Time{}
@@ -189,12 +192,15 @@ func (m *Mover) watchJoiners(s *metadata.State) {
 		if !s.Enters(n) || m.data.usable(s, n) {
 			continue
 		}
-		since, ok := before[n.ID]
-		if !ok {
-			since = now
+		end := now.Add(m.opts.JoinerPatience)
+		if s.MoveOf(n.ID) == nil && !s.Replaces(n.ID) {
+			end = now.Add(waiterFactor * m.opts.JoinerPatience)
 		}
-		m.absent[n.ID] = since
-		if step := (metadata.MoveStep{Action: metadata.Cancel, Node: n.ID}); now.Sub(since) >= m.opts.JoinerPatience && m.first(s) && !m.proposed[step] {
+		if earlier, ok := before[n.ID]; ok && earlier.Before(end) {
+			end = earlier
+		}
+		m.absent[n.ID] = end
+		if step := (metadata.MoveStep{Action: metadata.Cancel, Node: n.ID}); !now.Before(end) && m.first(s) && !m.proposed[step] {
 			m.data.Log.Warn("A joining node is down for too long, so its join is taken back", slog.Any("node", n.Internode))
 			m.propose(step)
 		}
