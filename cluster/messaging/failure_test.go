@@ -75,6 +75,26 @@ func TestTimeout(t *testing.T) {
 	})
 }
 
+// TestDroppedAnswer answers on a connection whose queue is full. Only a call that would wait for long is worth the connection.
+func TestDroppedAnswer(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		a, b := node(t, nil, nil), node(t, nil, nil)
+		if _, err := ask(a, b.opts.Address, Message{Verb: Write}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Millisecond) // the answer leaves the queue
+		p := b.peer(a.opts.Address)
+		p.mu.Lock()
+		c := p.from[Small]
+		p.mu.Unlock()
+		c.mu.Lock()
+		c.replies.room = capacity{peer: new(reserve), all: new(reserve)}
+		c.mu.Unlock()
+		wantError(t, a, b.opts.Address, Message{Verb: Write, Timeout: time.Second}, ErrTimeout, time.Second, 2*time.Second)
+		wantError(t, a, b.opts.Address, Message{Verb: Write, Timeout: time.Hour}, ErrLost, 0, time.Second)
+	})
+}
+
 // TestLost checks that calls fail and the watcher is notified as soon as the peer dies, and that a restarted peer is
 // reached at once.
 func TestLost(t *testing.T) {

@@ -2,6 +2,7 @@ package messaging
 
 import (
 	"runtime"
+	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/cost"
@@ -59,7 +60,11 @@ func (c *inbound) reply(s *served, read *cost.Tally, body []byte, err error) {
 // errAnswer replaces an answer that exceeds the size limit.
 var errAnswer = &Failure{Reason: cql.ReasonReadSize, Text: "the answer is larger than internode_max_message_size"}
 
-// send queues an answer on this connection. It drops the answer if the connection is closed or its queue is full.
+// A caller that would wait for longer than longWait, as a repair does, must learn that its answer was dropped.
+const longWait = 5 * time.Minute
+
+// send queues an answer on this connection. It drops the answer if the connection is closed or its queue is full. If the caller would
+// then wait for long, it closes the connection, which fails the call.
 func (c *inbound) send(o *outgoing) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,7 +72,13 @@ func (c *inbound) send(o *outgoing) {
 }
 
 func (c *inbound) sendLocked(o *outgoing) {
-	if !c.ended && !c.m.overtake(c.link, o) && c.replies.push(o) && !c.gathering && !c.replies.writing {
+	switch {
+	case c.ended || c.m.overtake(c.link, o):
+	case !c.replies.push(o):
+		if o.deadline-c.m.clock() > int64(longWait) {
+			c.hangUp()
+		}
+	case !c.gathering && !c.replies.writing:
 		c.replies.writing = true
 		c.m.startWriter(c.drain)
 	}

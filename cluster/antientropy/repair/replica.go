@@ -77,7 +77,11 @@ func (rs *Service) AskToSync(ctx context.Context, x *ring.Node, timeout time.Dur
 // ServeRepairNote handles messaging.RepairNote.
 func (rs *Service) ServeRepairNote(q *messaging.Request, reply func([]byte, error)) {
 	note := new(Note)
-	if reply == nil || json.Unmarshal(q.Body, note) != nil || len(note.Participants) == 0 {
+	if reply == nil {
+		return
+	}
+	if json.Unmarshal(q.Body, note) != nil || len(note.Participants) == 0 {
+		reply(nil, errors.New("the note of a repair cannot be read"))
 		return
 	}
 	rs.opts.Cluster.AwaitEpoch(q.Epoch, q.Deadline, func() {

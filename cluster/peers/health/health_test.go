@@ -178,3 +178,19 @@ func TestBehindIsFoundInOneInterval(t *testing.T) {
 		}
 	}
 }
+
+// TestClosedConnectionIsNotLate checks that a probe whose connection closes does not count as silence, unless the link was late already.
+func TestClosedConnectionIsNotLate(t *testing.T) {
+	sent := time.Unix(1, 0)
+	for _, c := range []struct {
+		err        error
+		lateProbes uint32
+		silence    time.Duration
+	}{{messaging.ErrLost, 0, 0}, {messaging.ErrLost, 1, time.Second}, {messaging.ErrTimeout, 0, time.Second}} {
+		p := &peer{probing: true, probeSent: sent, unanswered: sent, lateProbes: c.lateProbes}
+		p.takeProbe(sent, sent.Add(time.Millisecond), c.err)
+		if got := p.silence(sent.Add(time.Second)); got != c.silence {
+			t.Errorf("%+v: the silence lasts %v", c, got)
+		}
+	}
+}

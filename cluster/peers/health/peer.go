@@ -96,11 +96,11 @@ func (p *peer) probe() []byte {
 func (p *peer) takeProbe(sent, now time.Time, err error) {
 	p.probing = p.probing && sent.Before(p.probeSent)
 	switch {
-	case errors.Is(err, messaging.ErrTimeout):
 	case errors.Is(err, messaging.ErrLost), errors.Is(err, messaging.ErrUnreachable), errors.Is(err, messaging.ErrOverload):
 		if p.lateProbes&1 == 0 {
 			p.unanswered = time.Time{}
 		}
+	case errors.Is(err, messaging.ErrTimeout): // this must come second, because ErrLost wraps ErrTimeout
 	default:
 		copy(p.trips[1:], p.trips[:])
 		if p.trips[0], p.answered, p.unanswered = now.Sub(sent), true, (time.Time{}); p.probing {
