@@ -232,6 +232,27 @@ func TestSchemaChange(t *testing.T) {
 }
 
 // TestRestart checks that a single node has all acknowledged changes right after a crash.
+// TestOverdueLeaderPutsOffProposals checks that a leader whose tick waits behind slow writes adds no further write, and decides afterwards.
+func TestOverdueLeaderPutsOffProposals(t *testing.T) {
+	r := newRing(t, 2, 3)
+	r.startAll()
+	if !r.world.RunUntil(20*time.Second, func() bool { return r.agreed() && r.governed() }) {
+		t.Fatal("no cluster")
+	}
+	n := r.leader()
+	for i, late := range []time.Duration{time.Second, tick} {
+		last, decided := n.machine.disk.last(), false
+		n.machine.pace.due = n.host.Now().Add(-late)
+		n.machine.Propose(keyspace(n, fmt.Sprint("k", i)), func(Outcome) { decided = true })
+		if written := n.machine.disk.last() > last; written != (late == tick) {
+			t.Errorf("with a tick that is late by %v, the proposal is written: %v", late, written)
+		}
+		if !r.world.RunUntil(2*time.Second, func() bool { return decided }) {
+			t.Fatal("no outcome")
+		}
+	}
+}
+
 func TestRestart(t *testing.T) {
 	r := newRing(t, 3, 1)
 	o := r.options(0)

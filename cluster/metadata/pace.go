@@ -28,6 +28,8 @@ type pace struct {
 	calm int
 	// owed is the number of ticks that the current wait stands for.
 	owed int
+	// due is when the current wait should end.
+	due time.Time
 	// contact is when this node last heard its leader, or as the leader a follower.
 	contact time.Time
 	// muted is set during the ticks whose heartbeats a later tick of the same batch repeats.
@@ -51,7 +53,13 @@ func (m *Machine) nextTick() time.Duration {
 	if !rests {
 		p.owed, wait = 1, tick
 	}
+	p.due = now.Add(wait)
 	return wait
+}
+
+// overdue reports whether the next tick has waited behind other work for half of an election timeout.
+func (m *Machine) overdue() bool {
+	return m.ticking && m.env.Now().Sub(m.pace.due) > electionTicks*tick/2
 }
 
 // tick advances Raft's clock by the ticks that have passed.

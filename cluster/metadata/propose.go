@@ -105,6 +105,11 @@ func (m *Machine) offer(c *Command, b []byte) {
 	if _, ok := m.state.outcome(c.ID); ok || m.leader != m.id || m.proposed[c.ID] || m.tooEarly(c) {
 		return
 	}
+	// Each proposal waits for the disk. A leader with a slow disk must get to its ticks and to the votes, or it would neither decide nor
+	// give way, while its entries keep the followers from an election. The proposer tries again.
+	if m.overdue() && !m.decides() {
+		return
+	}
 	err := m.node.Propose(b)
 	if err == nil {
 		m.proposed[c.ID] = true
