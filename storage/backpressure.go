@@ -75,15 +75,15 @@ func (p *backPressure) delay(brakes map[schema.UUID]*brake, ms []request.Mutatio
 			wait = max(wait, b.take(len(ms[i].Data)))
 		}
 	}
-	p.sleep(wait)
+	p.sleep(wait, &p.delayed)
 }
 
-// sleep delays a write, and counts the delay.
-func (p *backPressure) sleep(wait time.Duration) {
+// sleep delays a write, and adds the delay to a sum of nanoseconds.
+func (p *backPressure) sleep(wait time.Duration, sum *atomic.Int64) {
 	if wait < minSleep {
 		return
 	}
-	p.delayed.Add(int64(wait))
+	sum.Add(int64(wait))
 	select {
 	case <-time.After(wait):
 	case <-p.bg.Done():

@@ -37,13 +37,17 @@ type smallDisk struct {
 	clock   int64
 	// syncTime is how long the sync of a data file takes, from the next start on.
 	syncTime time.Duration
+	// compaction holds the options for the next start.
+	compaction CompactionOptions
+	// shared, unless nil, holds the files that a snapshot of the file system has from the next start on.
+	shared map[string]bool
 }
 
 // onSmallDisk runs a test on a table of the given compaction strategy.
 func onSmallDisk(t *testing.T, strategy string, test func(*smallDisk)) {
 	random := harness.Rand(1)
 	synctest.Test(t, func(t *testing.T) {
-		d := &smallDisk{t: t, fs: vfs.NewMem(), random: random, written: map[int]int64{}}
+		d := &smallDisk{t: t, fs: vfs.NewMem(), random: random, written: map[int]int64{}, compaction: CompactionOptions{Throughput: 1 << 20, Concurrent: 2}}
 		d.table = newTable("a", col{"p", schema.PartitionKey, types.TInt, false}, col{"v", schema.Regular, types.TBlob, false})
 		d.table.Options.Compaction = map[string]string{"class": strategy + "CompactionStrategy"}
 		d.fs.SetCapacity(smallVolume)
@@ -62,9 +66,17 @@ func (d *smallDisk) open() {
 		return nil
 	}}
 	d.e, _ = mustOpen(d.t, "/d", Options{
-		FS: fs, SegmentSize: 64 << 10, MemtableSpace: 512 << 10, scaled: scaledDisk{leastStripe: 384 << 10}, Compaction: CompactionOptions{Throughput: 1 << 20, Concurrent: 2},
+		FS: sharing{fs, d.shared}, SegmentSize: 64 << 10, MemtableSpace: 512 << 10, scaled: scaledDisk{leastStripe: 384 << 10}, Compaction: d.compaction,
 	}, d.table)
 }
+
+// sharing is a file system that knows which files its snapshot has.
+type sharing struct {
+	vfs.FS
+	shared map[string]bool
+}
+
+func (s sharing) Shared(name string) bool { return s.shared[name] }
 
 func (d *smallDisk) restart() {
 	d.e.Close()
@@ -179,8 +191,8 @@ func TestOverwritesOnCrowdedDisk(t *testing.T) {
 			onSmallDisk(t, strategy, func(d *smallDisk) {
 				d.must(errors.Join(d.write(0, rowsIn(70)), d.write(0, rowsIn(70))))
 				m, id := d.e.Compactions(), d.table.ID
-				if written := m.Written(id); written > 15*d.clock*smallValue || d.e.Stats().WritesDelayed == 0 {
-					d.t.Errorf("compaction has written %d bytes for %d rows, and writes were delayed by %v", written, d.clock, d.e.Stats().WritesDelayed)
+				if written := m.Written(id); written > 15*d.clock*smallValue || d.e.Stats().DiskDelay == 0 || d.e.Stats().WritesDelayed > 0 {
+					d.t.Errorf("compaction has written %d bytes for %d rows, and writes were delayed by %v", written, d.clock, d.e.Stats().DiskDelay)
 				}
 				done := make(chan error, 1)
 				go func() {
@@ -203,8 +215,11 @@ func TestOverwritesOnCrowdedDisk(t *testing.T) {
 func TestMajorNearThreshold(t *testing.T) {
 	harness.Tier2(t)
 	onSmallDisk(t, "SizeTiered", func(d *smallDisk) {
+		d.fs.SetCapacity(smallVolume * 4 / 5) // so the table gets stripes
 		d.must(d.write(0, rowsIn(60)))
+		d.settle()
 		d.must(d.e.Compactions().Major(d.t.Context(), d.table.ID, false))
+		d.fs.SetCapacity(smallVolume)
 		d.syncTime = 50 * time.Millisecond
 		d.restart()
 		d.e.Compactions().SetAuto(d.table.ID, false)
@@ -336,21 +351,21 @@ func TestSSTableThatNeverFits(t *testing.T) {
 func TestSnapshotIsNotCopied(t *testing.T) {
 	harness.Tier2(t)
 	onSmallDisk(t, "SizeTiered", func(d *smallDisk) {
-		d.large(42)
+		d.large(44)
 		d.must(d.e.Snapshots().Take(d.t.Context(), "kept", snapshot.Options{Now: time.Now()}, d.table.ID))
 		d.restart()
 		if time.Sleep(time.Hour); len(d.files()) != 1 {
 			d.t.Errorf("the SSTable is cut into %d", len(d.files()))
 		}
 		d.must(d.e.Snapshots().Clear(func(*snapshot.Snapshot) bool { return true }))
-		if time.Sleep(time.Hour); len(d.files()) < 16 {
+		if time.Sleep(time.Hour); len(d.files()) < 4 {
 			d.t.Errorf("without the snapshot there are %d SSTables", len(d.files()))
 		}
 		d.check()
 	})
 }
 
-// TestRoomyDiskCompactsAsBefore runs the same writes on a volume that they fill to a third, and on one without a limit.
+// TestRoomyDiskCompactsAsBefore runs the same writes on a volume that they fill to a ninth, and on one without a limit.
 func TestRoomyDiskCompactsAsBefore(t *testing.T) {
 	harness.Tier2(t)
 	for _, strategy := range []string{"SizeTiered", "Leveled", "Unified", "TimeWindow"} {
@@ -358,7 +373,7 @@ func TestRoomyDiskCompactsAsBefore(t *testing.T) {
 		for i, capacity := range []int64{smallVolume, 0} {
 			onSmallDisk(t, strategy, func(d *smallDisk) {
 				d.fs.SetCapacity(capacity)
-				for n := range 33 {
+				for n := range 11 {
 					d.must(d.write(n*rowsIn(1), (n+1)*rowsIn(1)))
 					mustFlush(d.t, d.e)
 					time.Sleep(time.Minute)
@@ -366,7 +381,7 @@ func TestRoomyDiskCompactsAsBefore(t *testing.T) {
 				for _, x := range d.e.Compactions().History() {
 					histories[i] += fmt.Sprintln(x.Inputs, x.Outputs, x.Merged)
 				}
-				if d.e.Stats().WritesDelayed > 0 {
+				if d.e.Stats().DiskDelay > 0 {
 					d.t.Errorf("%s: writes were delayed", strategy)
 				}
 			})

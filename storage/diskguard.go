@@ -40,6 +40,17 @@ func (m *maintenance) space(memtables int64) (compaction.Space, error) {
 	return compaction.Space{Spare: spare, Loan: threshold(total) / 2, Total: total, Refusing: m.throttle.pressure.Load().diskFull()}, err
 }
 
+// spaceForCompaction is maintenance.space with the field Unflushed.
+func (m *maintenance) spaceForCompaction(memtables int64) (compaction.Space, error) {
+	s, err := m.space(memtables)
+	s.Unflushed = memtables
+	// A volume of the same size is taken for the same volume. A mistake only delays the stripes a little.
+	if _, total, failed := m.opts.FS.Space(m.logDir); failed == nil && total == s.Total {
+		s.Unflushed += m.log.Size()
+	}
+	return s, err
+}
+
 // checkDisk returns errDiskFull if the volume of the data or of the commit log is full. The parameter "was" is true if the disk was full
 // at the previous check. The parameter "used" is the size of the memtables in bytes.
 func (m *maintenance) checkDisk(was bool, used int64) error {

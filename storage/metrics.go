@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sampler"
@@ -25,6 +26,11 @@ type EngineStats struct {
 	// total time by which writes were delayed for that reason since the engine started.
 	TablesSlowed  int
 	WritesDelayed time.Duration
+	// DiskStage says how crowded the disk is. DiskUnfreed is true while rewrites for room have stopped, because they free nothing. DiskDelay
+	// is the total time by which writes were delayed to leave room to compaction.
+	DiskStage   compaction.Stage
+	DiskUnfreed bool
+	DiskDelay   time.Duration
 	// Columns counts the chunks that were written with ColumnCompressor since the engine started.
 	Columns *sstable.ColumnCounts
 }
@@ -43,6 +49,10 @@ func (e *Engine) Stats() EngineStats {
 	}
 	s.Cache, s.SSTableMemory = e.cache.Stats(), e.budget.Stats()
 	s.TablesSlowed, s.WritesDelayed = e.throttle.backlogs.tables(), time.Duration(e.throttle.backlogs.delayed.Load())
+	if e.compactions != nil {
+		s.DiskStage, s.DiskUnfreed = e.compactions.Stage()
+		s.DiskDelay = time.Duration(e.throttle.diskDelay.Load())
+	}
 	if c := e.rows; c != nil {
 		held := c.Stats()
 		s.RowCache = RowCacheStats{held.Budget, held.PageBytes, held.Pages, c.Requests.Load(), c.Hits.Load()}

@@ -16,7 +16,8 @@ import (
 func crowdedVariants(seed uint64) iter.Seq2[uint64, variant] {
 	_, volume, _ := vfs.NewMem().Space("")
 	full := compaction.Space{Total: 4 * volume, Refusing: true} // a node with four volumes has smaller stripes
-	states := []compaction.Space{full, full, {Total: 4 * volume, Spare: 1 << 10}, full, {Total: 4 * volume, Spare: 12 << 10}, {Total: volume, Spare: volume}}
+	states := []compaction.Space{full, full, {Total: 4 * volume, Spare: 1 << 10}, full, {Total: 4 * volume, Spare: 12 << 10},
+		{Total: 4 * volume, Spare: 48 << 10}, {Total: volume, Spare: volume}}
 	return func(yield func(uint64, variant) bool) {
 		for own, v := range eachVariant([]variant{{name: "crowded", keys: 12, pad: 200, jitter: 3, grace: 10, crowded: true}}, seed) {
 			options, asked := v.options, new(atomic.Int64)

@@ -263,6 +263,8 @@ type CompactionOptions struct {
 	RowMemory int64
 	// Paused disables background compaction until it is enabled for a table (autocompaction_on_startup_enabled: false).
 	Paused bool
+	// NoStripes keeps compaction from adapting to a crowded disk (compaction_stripes: false).
+	NoStripes bool
 	// Bootstrapping reports whether the node is still receiving the data of its token ranges; nil means never.
 	Bootstrapping func() bool
 	// PurgeLimit can keep tombstones for longer than gc_grace_seconds.

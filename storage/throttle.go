@@ -26,6 +26,8 @@ type writeThrottle struct {
 	unseen   atomic.Int64 // bytes written since the last check
 	left     atomic.Int64 // free bytes on the disk at the last check, without the reserve
 	backlogs backPressure
+	// diskDelay is the sum of the delays for a crowded disk, in nanoseconds.
+	diskDelay atomic.Int64
 }
 
 // pressure says how writes are throttled; nil means not at all. It is replaced, never changed.
@@ -89,7 +91,7 @@ func (t *writeThrottle) admit(p *pressure, ms []request.Mutation) error {
 			t.pace(p.rate, bytes)
 		}
 		if p.disk != nil {
-			t.backlogs.sleep(p.disk.take(bytes))
+			t.backlogs.sleep(p.disk.take(bytes), &t.diskDelay)
 		}
 		return nil
 	}

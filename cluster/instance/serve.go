@@ -94,8 +94,12 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 			return nil, ConfigError{err}
 		}
 	}
+	var files vfs.FS = vfs.OS{}
+	if cfg.DiskAccessMode != "auto" {
+		files = vfs.Buffered{FS: files}
+	}
 	o := &node.Options{
-		FS: vfs.OS{}, Dir: cfg.DataDir, DirOption: f.name("data-dir"), Storage: storageOptions(cfg, b),
+		FS: files, Dir: cfg.DataDir, DirOption: f.name("data-dir"), Storage: storageOptions(cfg, b),
 		ClusterName: cfg.ClusterName, DC: cfg.DC, Rack: cfg.Rack, NumTokens: cfg.NumTokens, TokensForRF: cfg.TokensForRF, InitialTokens: cfg.InitialToken,
 		Partitioner: partitioner, Internode: known, Native: advertised, Listen: at, Snitch: cfg.Snitch,
 		Log: log, Tuning: maps.Clone(cfg.Tuning),
@@ -273,7 +277,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 // compactionOptions converts the compaction settings. "No limit" is 0 in the settings and negative in the options.
 func compactionOptions(cfg *config.Config, b *Budget) storage.CompactionOptions {
 	o := storage.CompactionOptions{Throughput: b.compactionBytes, Concurrent: b.compactors, RowMemory: b.limit / mergePart, Paused: !cfg.AutoCompaction}
-	o.Throughput = cmp.Or(o.Throughput, -1)
+	o.Throughput, o.NoStripes = cmp.Or(o.Throughput, -1), !cfg.CompactionStripes
 	return o
 }
 

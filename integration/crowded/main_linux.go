@@ -25,6 +25,8 @@ func main() {
 	live := flag.Int("live", 70, "percentage of the volume that the overwritten rows take; 0 leaves out the overwrites")
 	rounds := flag.Int("rounds", 5, "how often each row is overwritten")
 	appended := flag.Int("append", 90, "percentage of the volume up to which rows are appended; 0 leaves out the appends")
+	single := flag.Int("single", 0, "percentage of the volume that lies in one SSTable before the workload goes on")
+	padding := flag.Int("key", 0, "bytes of each row, up to 7,000, that lie in its key and thus in Index.db")
 	address := flag.String("address", "", "host:port of a running server")
 	flag.Parse()
 	var err error
@@ -33,6 +35,7 @@ func main() {
 	} else {
 		for strategy := range strings.SplitSeq(*strategies, ",") {
 			for _, w := range []*workload{{percent: *live, overwrites: *rounds}, {percent: *appended}} {
+				w.single, w.padding = *single, *padding
 				if w.strategy, w.volume = strategy, int64(*mib)<<20; w.percent > 0 {
 					if failed := w.runAt(*address); failed != nil {
 						fmt.Println(failed)
@@ -70,6 +73,9 @@ func (w *workload) runAt(address string) (err error) {
 		return err
 	}
 	defer syscall.Unmount(dir, syscall.MNT_DETACH)
+	w.resize = func(bytes int64) error {
+		return syscall.Mount("", dir, "", syscall.MS_REMOUNT, fmt.Sprint("size=", bytes))
+	}
 	node, err := start.In(dir)
 	if err != nil {
 		return err

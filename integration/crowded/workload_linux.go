@@ -29,8 +29,12 @@ type workload struct {
 	strategy            string
 	volume              int64
 	percent, overwrites int
-	session             *gocql.Session
-	written             atomic.Int64 // rows
+	// single is the percentage of the volume that begins in one SSTable. padding is the number of zeros in each partition key.
+	single, padding int
+	// resize changes the size of the volume. It is nil for a server that was running before.
+	resize  func(bytes int64) error
+	session *gocql.Session
+	written atomic.Int64 // rows
 }
 
 // run runs the workload and prints its figures. It fails at the first write that fails.
@@ -43,14 +47,22 @@ func (w *workload) run(node *start.Node) (err error) {
 	defer start.CloseSession(w.session)
 	if err := errors.Join(
 		w.session.Query("CREATE KEYSPACE crowded WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}").Exec(),
-		w.session.Query("CREATE TABLE crowded.t (k int PRIMARY KEY, v blob) WITH compaction = {'class': '"+w.strategy+"CompactionStrategy'}").Exec(),
+		w.session.Query("CREATE TABLE crowded.t (k int, pad blob, v blob, PRIMARY KEY ((k, pad))) "+
+			"WITH compaction = {'class': '"+w.strategy+"CompactionStrategy'}").Exec(),
 	); err != nil {
 		return err
 	}
 	rows, random, begun := int(w.volume*int64(w.percent)/100/rowBytes), harness.Rand(1), time.Now()
 	name := fmt.Sprintf("%-10s %d %% live, %d overwrites", w.strategy, w.percent, w.overwrites)
-	for range 1 + w.overwrites {
-		if err := w.write(random.Perm(rows)); err != nil {
+	for round := range 1 + w.overwrites {
+		keys := random.Perm(rows)
+		if first := min(rows*w.single/w.percent, rows); round == 0 && first > 0 {
+			if err := w.writeSingle(keys[:first]); err != nil {
+				return err
+			}
+			keys = keys[first:]
+		}
+		if err := w.write(keys); err != nil {
 			return fmt.Errorf("%s: a write fails after %d %% of the volume were ingested: %w", name, w.written.Load()*rowBytes*100/w.volume, err)
 		}
 	}
@@ -77,6 +89,26 @@ func (w *workload) run(node *start.Node) (err error) {
 	return nil
 }
 
+// writeSingle writes rows and compacts them while the volume is larger, so that the node has no reason to cut their SSTable.
+func (w *workload) writeSingle(keys []int) error {
+	if w.resize == nil {
+		return errors.New("-single needs a node of its own")
+	}
+	return errors.Join(w.resize(8*w.volume), w.write(keys), nodetool("flush"), nodetool("compact"), w.resize(w.volume))
+}
+
+// nodetool runs a command on the keyspace of the workload.
+func nodetool(args ...string) error {
+	tool, err := start.Command(append(append([]string{"nodetool"}, args...), "crowded")...)
+	if err != nil {
+		return err
+	}
+	if out, err := tool.CombinedOutput(); err != nil {
+		return fmt.Errorf("nodetool %s: %w\n%s", args[0], err, out)
+	}
+	return nil
+}
+
 // write writes the rows with the given keys.
 func (w *workload) write(keys []int) error {
 	var next atomic.Int64
@@ -84,10 +116,10 @@ func (w *workload) write(keys []int) error {
 	var all sync.WaitGroup
 	for range writers {
 		all.Go(func() {
-			value := make([]byte, valueBytes)
+			pad, value := make([]byte, w.padding), make([]byte, valueBytes-w.padding)
 			for i := next.Add(1) - 1; i < int64(len(keys)) && failure.Load() == nil; i = next.Add(1) - 1 {
 				rand.Read(value)
-				if err := w.session.Query("INSERT INTO crowded.t (k, v) VALUES (?, ?)", keys[i], value).Exec(); err != nil {
+				if err := w.session.Query("INSERT INTO crowded.t (k, pad, v) VALUES (?, ?, ?)", keys[i], pad, value).Exec(); err != nil {
 					failure.CompareAndSwap(nil, &err)
 					return
 				}
@@ -104,13 +136,9 @@ func (w *workload) write(keys []int) error {
 // commands runs the operator's commands that rewrite SSTables. A cleanup would have nothing to do on a single node.
 func (w *workload) commands() error {
 	for _, args := range [][]string{{"upgradesstables", "-a"}, {"garbagecollect"}, {"compact"}} {
-		tool, err := start.Command(append(append([]string{"nodetool"}, args...), "crowded")...)
-		if err != nil {
-			return err
-		}
 		begun := time.Now()
-		if out, err := tool.CombinedOutput(); err != nil {
-			return fmt.Errorf("nodetool %s: %w\n%s", args[0], err, out)
+		if err := nodetool(args...); err != nil {
+			return err
 		}
 		fmt.Printf("           nodetool %s works, in %.1f s\n", args[0], time.Since(begun).Seconds())
 	}

@@ -2,6 +2,8 @@ package main
 
 const (
 	diskFile     = "storage/compaction/disk.go"
+	crowdingFile = "storage/compaction/crowding.go"
+	stripesFile  = "storage/compaction/stripes.go"
 	roomFile     = "storage/compaction/room.go"
 	spanningFile = "storage/compaction/spanning.go"
 	reliefFile   = "storage/compaction/relief.go"
@@ -11,13 +13,17 @@ const (
 
 // crowdedBugs break the rules by which compaction works on a crowded disk.
 var crowdedBugs = []bug{
-	{"crowded: no disk is crowded", diskFile, "float64(stored) <= share*float64(c.Capacity)", "share > 0", engineTests, overwrites},
-	{"crowded: each disk is crowded", diskFile, "float64(stored) <= share*float64(c.Capacity)", "share < 0", engineTests, "TestRoomyDiskCompactsAsBefore"},
+	{"crowded: no disk is striped", crowdingFile, "striped := float64(stored) > share*float64(capacity)", "striped := share < 0", engineTests, overwrites},
+	{"crowded: each disk is striped", crowdingFile, "striped := float64(stored) > share*float64(capacity)", "striped := share > 0", engineTests, "TestNothingIsCutThatFits"},
+	{"crowded: merges leave large SSTables", crowdingFile, "return piecesOf(kept, c.Piece).cut(t)", "return t", engineTests, "TestAppendsCostNoMore"},
+	{"crowded: stripes are merged again", stripesFile, " || c.hasBorder(r, o)", "", engineTests, "TestStripesStayUntilJoined"},
+	{"crowded: only Data.db counts", stripesFile, "float64(t.onDisk())", "float64(t.Size)", compactionTests, "TestAllFilesCount"},
+	{"crowded: useless cuts go on", crowdingFile, "c.Unfreed || ", "", engineTests, "TestUselessCutsStop"},
 	{"crowded: writes are never slowed", "storage/diskguard.go", "if g.squeeze == 0 {", "if g.squeeze >= 0 {", engineTests, overwrites},
-	{"crowded: no stripe is merged for its space", reliefFile, "c == nil || !c.Tight || m.closed", "c == nil || c.Capacity > 0", engineTests, overwrites},
+	{"crowded: no stripe is merged for its space", reliefFile, "c == nil || c.Stage < Tight || m.closed", "c == nil || c.Capacity > 0", engineTests, overwrites},
 	{"crowded: stripes are merged without a gain", reliefFile, "gain := s.gain(v, tables)", "gain := s.gain(v, tables) + 1", engineTests, "TestDiskFullOfLiveData"},
 	{"crowded: new tombstones promise nothing", reliefFile, "max(1-inRun, v.gainFrom(run, tables))", "1 - inRun", compactionTests, "TestGainOfStripe"},
-	{"crowded: tombstones wait for the next cut", spanningFile, "size == 0 || !v.Crowding.Tight", "size >= 0", engineTests, "TestDeletionsMakeRoom"},
+	{"crowded: tombstones wait for the next cut", spanningFile, "size == 0 || v.Crowding.Stage < Tight", "size >= 0", engineTests, "TestDeletionsMakeRoom"},
 	{"crowded: a compaction may take the room of writes", roomFile, "err == nil && !space.full(unfinished)", "err != nil && !space.full(unfinished)", engineTests, "TestSSTableThatNeverFits"},
 	{"crowded: the last buffers of a step count as lasting", roomFile, "w.count(w.written)", "w.count(0)", engineTests, "TestMajorNearThreshold"},
 	{"crowded: splits take the room of writes", slicedFile, "mayPostpone && !must", "mayPostpone && !must && left < 0", engineTests, "TestMajorNearThreshold"},

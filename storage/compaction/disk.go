@@ -1,6 +1,7 @@
 package compaction
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -8,6 +9,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 // Space describes the free space of the data directories together, in bytes.
@@ -17,34 +20,44 @@ type Space struct {
 	// Loan is how far unfinished outputs may exceed Spare without making the node refuse writes. Only the short steps on a crowded disk
 	// use it, so that they still fit when a burst of writes has taken their room.
 	Loan int64
+	// Unflushed is the space that the memtables and the commit log take from Spare, and that a flush gives back.
+	Unflushed int64
 	// Total is the size of the volumes.
 	Total int64
 	// Refusing is true while the node refuses writes for lack of space.
 	Refusing bool
 }
 
-const (
-	// A disk is crowded from when its SSTables exceed the share crowdedFrom of the capacity, until they fall below the share roomyBelow.
-	crowdedFrom, roomyBelow = 0.4, 0.2
-	// A crowded disk is tight while less than 1/tightPart of the capacity is free.
-	tightPart = 10
-	// Writes are slowed while they use up the last 1/slowPart of the capacity that compaction does not need.
-	slowPart = 20
-	// A task that starts beside others leaves 1/slackPart of the capacity free, so that new writes do not stop one of them at once.
-	slackPart = 64
-	// relistAfter is the time for which the list of a table's linked SSTables is used.
-	relistAfter = 2 * time.Second
-)
+// relistAfter is the time for which the list of a table's linked SSTables is used.
+const relistAfter = 2 * time.Second
 
 // diskState is what the manager knows about the disk.
 type diskState struct {
 	// crowding is the result of the last measurement, or nil on a roomy disk. The manager's mutex guards the pointer, and the value is immutable.
 	crowding *Crowding
+	unfreed  unfreed // guarded by the manager's mutex
+	// The disk is measured again when Space.Spare falls below measureBelow, because the next flush may come too late for a cut.
+	measureBelow atomic.Int64
 	// unfinished is the size of the outputs of all running steps, in bytes.
 	unfinished atomic.Int64
 	// wanted is the room in bytes that writes must leave to compaction, or 0 if compaction has no use for it. slowWithin is the distance
 	// in bytes from that point at which writes begin to be slowed.
 	wanted, slowWithin atomic.Int64
+}
+
+// stage returns the result of the last measurement. The caller must hold the manager's mutex.
+func (d *diskState) stage() Stage {
+	if d.crowding == nil {
+		return Roomy
+	}
+	return d.crowding.Stage
+}
+
+// Stage returns the stage of the disk, and whether cuts and merges for space have stopped because they free nothing.
+func (m *Manager) Stage() (stage Stage, unfreed bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.disk.stage(), m.disk.crowding != nil && m.disk.crowding.Unfreed
 }
 
 // UnfinishedDuring calls a function that measures the disk, and returns the bytes that the outputs of the running tasks took meanwhile. A
@@ -58,6 +71,10 @@ func (m *Manager) UnfinishedDuring(measure func()) int64 {
 // Squeeze says how close the writes are to taking the room that compaction needs on a crowded disk. The result is 0 while they are far
 // from it, and 1 when they have reached it. The argument is Space.Spare plus the unfinished outputs. Squeeze does not block.
 func (m *Manager) Squeeze(spare int64) float64 {
+	if spare < m.disk.measureBelow.Load() {
+		m.disk.measureBelow.Store(math.MinInt64)
+		wake.Up(m.wake)
+	}
 	wanted, within := m.disk.wanted.Load(), m.disk.slowWithin.Load()
 	if wanted == 0 {
 		return 0
@@ -67,14 +84,11 @@ func (m *Manager) Squeeze(spare int64) float64 {
 
 // measureDisk finds out how crowded the disk is. If the free space is unknown, the last result stays.
 func (m *Manager) measureDisk() {
-	if m.opts.Space == nil {
+	if m.opts.Space == nil || m.opts.NoStripes {
 		return
 	}
 	m.mu.Lock()
-	stores, share := slices.Collect(maps.Values(m.stores)), crowdedFrom
-	if m.disk.crowding != nil {
-		share = roomyBelow
-	}
+	stores, was := slices.Collect(maps.Values(m.stores)), m.disk.stage()
 	m.mu.Unlock()
 	var largest *member
 	var stored, most int64
@@ -93,9 +107,9 @@ func (m *Manager) measureDisk() {
 	if err != nil {
 		return
 	}
-	spare := max(space.Spare+unfinished, 0)
-	c := &Crowding{Capacity: stored + spare, LeastStripe: m.opts.LeastStripe, Full: space.full(unfinished)}
-	if float64(stored) <= share*float64(c.Capacity) {
+	spare := space.Spare + unfinished
+	c := &Crowding{Capacity: stored + max(spare+space.Unflushed, 0), LeastStripe: m.opts.LeastStripe, Full: space.full(unfinished)}
+	if c.Stage = stageOf(was, stored, c.Capacity, spare, c.Full); c.Stage == Roomy {
 		m.setCrowding(nil)
 		return
 	}
@@ -106,15 +120,21 @@ func (m *Manager) measureDisk() {
 	if err != nil {
 		return
 	}
-	// An SSTable lies on one volume, so a node with several volumes needs smaller stripes.
-	onVolume := c.Capacity / max(int64(math.Round(float64(space.Total)/float64(max(volume, 1)))), 1)
-	c.SmallStripe, c.LargeStripe = max(onVolume/smallStripes, c.LeastStripe), max(onVolume/largeStripes, 2*c.LeastStripe)
 	if !c.Full {
 		c.Loan = space.Loan + min(space.Spare, 0)
 	}
-	c.LaterRoom, c.Tight = c.Room+unfinished, c.Full || spare < c.Capacity/tightPart
+	c.LaterRoom = c.Room + unfinished
+	c.setSizes(max(int64(math.Round(float64(space.Total)/float64(max(volume, 1)))), 1))
+	m.disk.measureBelow.Store(spare - c.Capacity/slackPart)
 	for _, st := range stores {
-		m.listLinked(st)
+		if c.Stage > Capped || st.Size() > c.Largest {
+			m.listLinked(st)
+		}
+		if c.Stage == Capped && st.Size() > c.Largest { // one of its SSTables may be about to stop fitting
+			m.mu.Lock()
+			m.due[st.Schema().ID] = true
+			m.mu.Unlock()
+		}
 	}
 	m.setCrowding(c)
 }
@@ -144,27 +164,36 @@ func (m *Manager) listLinked(st *member) {
 
 var errCrowded = fmt.Errorf("%w, because the disk has become crowded", ErrStopped)
 
-// setCrowding records the result of a measurement.
+// setCrowding records the result of a measurement, and lets the strategies look for a task that has become due.
 func (m *Manager) setCrowding(c *Crowding) {
 	m.mu.Lock()
-	old := m.disk.crowding
-	m.disk.crowding = c
+	old, was := cmp.Or(m.disk.crowding, new(Crowding)), m.disk.stage()
+	if m.disk.crowding = c; c == nil {
+		c = new(Crowding)
+	}
+	// Other files may have taken the space just when a rewrite ended, so a disk that becomes full gets another try.
+	if c.Stage == Roomy || c.Full && !old.Full {
+		m.disk.unfreed = unfreed{}
+	}
+	c.Unfreed = m.disk.unfreed.check(c.Capacity)
 	for j := range m.jobs {
 		// By the time that a large merge ends, there may be no room left to cut its output.
-		if old == nil && c != nil && !j.trying && c.large(j.need) {
+		if was == Roomy && c.Stage > Roomy && !j.trying && j.need > c.Largest && c.large(j.need) {
 			j.stop(errCrowded)
 		}
 	}
 	m.mu.Unlock()
-	switch {
-	case old == nil && c != nil:
-		m.opts.Log.Info("The disk is crowded, so large tables are now compacted in small parts of the token range", slog.Int64("capacity_bytes", c.Capacity))
-	case old != nil && c == nil:
-		m.opts.Log.Info("The disk is no longer crowded")
-	case old == nil || old.Tight == c.Tight && old.Full == c.Full && c.LaterRoom <= old.LaterRoom+c.SmallStripe/gainPart:
-		return
+	if c.Stage != was || c.Full != old.Full || c.Unfreed != old.Unfreed || c.LaterRoom > old.LaterRoom+c.SmallStripe/gainPart {
+		m.lookAgain()
 	}
-	m.lookAgain() // a task that was passed over may be due now
+	if was < Striped && c.Stage >= Striped {
+		m.opts.Log.Info("The disk is crowded, so large tables are now compacted in small parts of the token range", slog.Int64("capacity_bytes", c.Capacity))
+	} else if was >= Striped && c.Stage < Striped {
+		m.opts.Log.Info("The disk is no longer crowded. nodetool compact joins the parts of a table again")
+	}
+	if c.Unfreed && !old.Unfreed {
+		m.opts.Log.Warn("Compaction frees no disk space, so the node has stopped rewriting SSTables for room. Remove any snapshot of the file system")
+	}
 }
 
 // crowdingLocked describes the disk to the strategies of a store. It returns nil if the disk is roomy.

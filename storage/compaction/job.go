@@ -22,6 +22,8 @@ type Job struct {
 	kind   Kind
 	store  Store
 	tables []string
+	// capacity is Crowding.Capacity from before a task that serves only the free space. It is 0 for other tasks.
+	capacity int64
 	// started is the time at which the job started.
 	started time.Time
 	// These fields count bytes of input SSTables on disk. The field "total" is the input of the current step, and "completed" is the part

@@ -62,6 +62,8 @@ type Options struct {
 	Owed func() int64
 	// Space, unless nil, measures the free space above the threshold at which the node refuses writes. Without it, no disk is crowded.
 	Space func() (Space, error)
+	// NoStripes makes each disk count as Roomy (compaction_stripes: false).
+	NoStripes bool
 	// LeastStripe is the size in bytes up to which a part of a table is never divided on a crowded disk; 0 means 2 MiB.
 	LeastStripe int64
 	// Log receives messages for operators; nil means the default logger.
@@ -152,7 +154,7 @@ type member struct {
 	// stripped is the store's Inventory.Stripped, and superseding is true during a call of Manager.Supersede.
 	stripped    map[string]Strip
 	superseding bool
-	// linked is the result of Store.Linked at the time "listed". It is kept up to date only on a crowded disk.
+	// linked is the result of Store.Linked at the time "listed". It is kept up to date only while SSTables of the store may be cut.
 	linked map[string]bool
 	listed time.Time
 }
@@ -403,6 +405,9 @@ func (m *Manager) next(st *member) (*Job, *Task) {
 // claimBackgroundLocked creates the job of a background task. On a crowded disk, it reserves the task's room before the next task is chosen.
 func (m *Manager) claimBackgroundLocked(st *member, t *Task) *Job {
 	job := m.claimLocked(st, t)
+	if t.forRoom {
+		job.capacity = m.disk.crowding.Capacity
+	}
 	if job.trying = t.attempt; m.disk.crowding != nil && !t.attempt && !t.Sliced {
 		job.need = onDisk(without(t.Inputs, t.Expired)) + t.overhead(m.opts.LeastStripe)
 	}
@@ -512,6 +517,8 @@ func (m *Manager) execute(job *Job, t *Task) error {
 	m.steps++ // a job that was stopped before its first step has reserved room too
 	if err != nil {
 		m.stats.Aborted++
+	} else if job.capacity > 0 {
+		m.disk.unfreed.add(onDisk(t.Inputs), job.capacity)
 	}
 	m.changed.Broadcast()
 	return err

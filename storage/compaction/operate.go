@@ -141,7 +141,7 @@ func (m *Manager) lacksCopyRoom(table schema.UUID) bool {
 		return false
 	}
 	room, err := m.room(st)
-	return err == nil && totalSize(tablesOf(st)) > room
+	return err == nil && onDisk(tablesOf(st)) > room
 }
 
 // UserDefined compacts the given SSTables together, separately for each repair state (nodetool compact --user-defined). Each SSTable is

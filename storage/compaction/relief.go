@@ -34,7 +34,7 @@ func (s *Strategies) relief(v *Inventory) (best relief) {
 	}
 	c, d := v.Crowding, divide(v, s.o)
 	for _, g := range s.groupsIn(d, v) {
-		tables := sliceutil.Filter(g.inventory.sound(), func(t *Table) bool { return !c.Linked[t.ID] })
+		tables := sliceutil.Filter(g.inventory.sound(), func(t *Table) bool { return !c.stays(t) })
 		if g.spanning {
 			tables = sliceutil.Filter(tables, func(t *Table) bool { return !s.oversized(c, t) })
 		}
@@ -59,7 +59,7 @@ func (s *Strategies) relief(v *Inventory) (best relief) {
 			continue
 		}
 		best.task, best.gain = g.strategy.Rewrite(g.inventory, tables), gain
-		best.task.Reducible = false
+		best.task.Reducible, best.task.forRoom = false, true
 		if l, ok := g.strategy.(*leveled); ok {
 			best.task.Level, best.task.MaxSize = l.levelFor(totalSize(tables)), s.o.tableSize
 		}
@@ -114,7 +114,7 @@ func largestRun(tables []*Table) (run []*Table) {
 
 // reliefLocked returns the best work among all stores that frees space, and the store of its task. There is none unless the disk is tight.
 func (m *Manager) reliefLocked() (best relief, of *member) {
-	if c := m.disk.crowding; c == nil || !c.Tight || m.closed {
+	if c := m.disk.crowding; c == nil || c.Stage < Tight || m.closed {
 		return best, nil
 	}
 	for _, st := range m.stores {

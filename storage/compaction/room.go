@@ -152,7 +152,7 @@ func (m *Manager) awaitStepLocked(ctx context.Context) {
 // next measurement does not count both them and their replacements.
 func (m *Manager) release(job *Job) {
 	m.mu.Lock()
-	matters := job.need > 0 && (m.disk.crowding != nil || job.need > job.allowed/slackPart)
+	matters := job.need > 0 && (m.disk.stage() >= Striped || job.need > job.allowed/slackPart)
 	m.mu.Unlock()
 	if matters {
 		job.store.Reclaim()

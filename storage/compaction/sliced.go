@@ -184,8 +184,9 @@ func cutsOf(t *Task, inputs []*Table, room int64) (cuts []token.Token) {
 	if t.MaxSize == 0 {
 		size = max(size, total/int64(len(shardEnds)+1))
 	}
-	if size > room/2 {
-		size, shardEnds = max(room/2, total/mostSlices), nil
+	// The sizes here count only Data.db, but the room must hold all files.
+	if half := int64(float64(room/2) * float64(total) / float64(max(onDisk(inputs), 1))); size > half {
+		size, shardEnds = max(half, total/mostSlices), nil
 	}
 	first, last := span(inputs)
 	count := (total + size - 1) / max(size, 1)

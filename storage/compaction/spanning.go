@@ -11,9 +11,6 @@ import (
 // moves their data into the stripes. Small ones are first merged with each other, so that a cut does not leave tiny pieces.
 
 const (
-	// An SSTable that a snapshot keeps is cut only if it exceeds 1/linkedPart of the capacity, because it might soon no longer fit. Its
-	// copy must also leave 1/linkedFreePart of the capacity free.
-	linkedPart, linkedFreePart = 8, 5
 	// An attempt that has failed is repeated once the room has grown by 1/growthPart.
 	growthPart = 4
 	// Writes that are slowed as far as possible are assumed to add 1/trailingPart of an SSTable's size while it is cut.
@@ -28,18 +25,14 @@ type attempt struct {
 
 // oversized reports whether an SSTable that spans stripes is cut by itself, instead of together with others.
 func (s *Strategies) oversized(c *Crowding, t *Table) bool {
-	return t.Size > c.LargeStripe || t.Level > 0 && s.o.leveled()
+	return t.onDisk() > c.Largest || t.Level > 0 && s.o.leveled()
 }
 
 // cutAlone returns the task that cuts one SSTable at the borders.
 func (s *Strategies) cutAlone(d *division, g group, t *Table) *Task {
-	return d.cut(s.byState[g.state].Rewrite(g.inventory, []*Table{t}))
-}
-
-// canCut reports whether a task of Strategies.cutAlone fits into the given room. It may take nearly all of the room, and so make writes
-// slow, because the SSTable would otherwise stay uncut for good.
-func (c *Crowding) canCut(t *Task, room int64) bool {
-	return len(t.Expired) > 0 || onDisk(t.Inputs)+t.overhead(c.LeastStripe) <= max(c.limit(room), room-c.Capacity/slackPart)
+	task := s.byState[g.state].Rewrite(g.inventory, []*Table{t})
+	task.forRoom = true
+	return d.cut(task)
 }
 
 // roomForCuts returns the room in bytes with which each oversized SSTable that still fits can be cut in its turn, or 0 if none waits. It
@@ -51,7 +44,7 @@ func (s *Strategies) roomForCuts(d *division, v *Inventory) int64 {
 	c := v.Crowding
 	var largest, used int64
 	for _, t := range v.sound() {
-		if _, within := d.stripeOf(t); within || !s.oversized(c, t) || c.Linked[t.ID] || t.onDisk() > c.LaterRoom {
+		if _, within := d.stripeOf(t); within || !s.oversized(c, t) || c.stays(t) || t.onDisk() > c.LaterRoom {
 			continue
 		}
 		if used += 2*d.cut(&Task{Inputs: []*Table{t}}).overhead(c.LeastStripe) + t.onDisk()/trailingPart; !v.Running[t.ID] {
@@ -67,7 +60,7 @@ func (s *Strategies) roomForCuts(d *division, v *Inventory) int64 {
 // cutIsDue reports whether some small SSTables that span stripes are worth a cut. On a tight disk, a few bytes of tombstones can be worth it,
 // because they free the deleted rows only from within the stripes.
 func (d *division) cutIsDue(v *Inventory, small []*Table) bool {
-	if size := totalSize(small); size > d.cutAbove || size == 0 || !v.Crowding.Tight {
+	if size := onDisk(small); size > d.cutAbove || size == 0 || v.Crowding.Stage < Tight {
 		return size > d.cutAbove
 	}
 	return v.gainFrom(without(v.All, small), v.All) >= 1.0/gainPart
@@ -77,7 +70,7 @@ func (d *division) cutIsDue(v *Inventory, small []*Table) bool {
 func (s *Strategies) nextSpanning(d *division, g group) *Task {
 	v, c := g.inventory, g.inventory.Crowding
 	// Large SSTables are cut one at a time, so that the other compactions go on.
-	busy := slices.ContainsFunc(v.All, func(t *Table) bool { return v.Running[t.ID] && c.large(t.Size) })
+	busy := slices.ContainsFunc(v.All, func(t *Table) bool { return v.Running[t.ID] && c.large(t.onDisk()) })
 	free := v.free()
 	slices.SortFunc(free, func(a, b *Table) int { return bySize(b, a) })
 	var small []*Table
@@ -86,10 +79,9 @@ func (s *Strategies) nextSpanning(d *division, g group) *Task {
 		switch {
 		case !s.oversized(c, t):
 			small = append(small, t)
-		case busy && c.large(t.Size):
+		case c.stays(t):
+		case busy && c.large(t.onDisk()):
 			waits = true
-		case c.Linked[t.ID] && c.large(t.Size) && (t.Size <= c.Capacity/linkedPart || c.Room-t.Size < c.Capacity/linkedFreePart):
-		case c.Linked[t.ID] && c.Tight:
 		default:
 			task := s.cutAlone(d, g, t)
 			if c.canCut(task, c.Room) {
@@ -102,7 +94,8 @@ func (s *Strategies) nextSpanning(d *division, g group) *Task {
 	if waits && c.LaterRoom-(&Task{Bounds: d.borders}).overhead(c.LeastStripe) < s.roomForCuts(d, v) {
 		return nil
 	}
-	if !s.o.byTime() && d.cutIsDue(v, small) {
+	// On a Capped disk, small SSTables wait for their strategy's merge, unless the levels of the stripes need them.
+	if !s.o.byTime() && (c.Stage > Capped || s.o.leveled()) && d.cutIsDue(v, small) {
 		// The more SSTables are cut together, the fewer pieces result.
 		task := d.cut(s.o.task(v, Compact, small[:min(len(small), s.o.maxThreshold)]))
 		room := min(c.limit(c.Room)-task.overhead(c.LeastStripe), max(2*c.LargeStripe, 2*d.cutAbove))
@@ -114,7 +107,7 @@ func (s *Strategies) nextSpanning(d *division, g group) *Task {
 		}
 	}
 	task := g.strategy.Next(v)
-	if task != nil && totalSize(task.Inputs) > d.cutAbove {
+	if task != nil && onDisk(task.Inputs) > d.cutAbove {
 		d.cut(task)
 	}
 	return c.admit(task)
@@ -129,13 +122,13 @@ func (s *Strategies) nextAttempt(d *division, g group) *Task {
 	c, live := g.inventory.Crowding, setOf(g.inventory.All)
 	maps.DeleteFunc(s.tried, func(id string, _ attempt) bool { return !live[id] })
 	tables := sliceutil.Filter(g.inventory.free(), func(t *Table) bool {
-		return s.oversized(c, t) && !c.Linked[t.ID] && !c.canCut(s.cutAlone(d, g, t), c.LaterRoom)
+		return s.oversized(c, t) && !c.stays(t) && !c.canCut(s.cutAlone(d, g, t), c.LaterRoom)
 	})
 	slices.SortFunc(tables, byMaxTimestamp)
 	for _, t := range tables {
 		last, tried := s.tried[t.ID]
 		fits := t.onDisk() <= c.LaterRoom
-		if !fits && !c.Tight || c.LaterRoom <= 0 || tried && c.LaterRoom <= last.room+last.room/growthPart && (last.full || !c.Full) {
+		if !fits && c.Stage < Tight || c.LaterRoom <= 0 || tried && c.LaterRoom <= last.room+last.room/growthPart && (last.full || !c.Full) {
 			continue
 		}
 		s.tried[t.ID] = attempt{max(c.LaterRoom, last.room), c.Full || last.full}

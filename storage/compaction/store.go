@@ -71,7 +71,8 @@ type Store interface {
 	Relabel(tables []Output) error
 	// Size returns the size of the live SSTables with all their files, in bytes. It does no I/O.
 	Size() int64
-	// Linked returns the ids of the SSTables that a snapshot or an incremental backup also has. It lists their folders.
+	// Linked returns the ids of the SSTables that a snapshot or an incremental backup also has, including a snapshot of the file
+	// system. It lists their folders.
 	Linked() map[string]bool
 	// FlushBytes returns the average size of flushed SSTables on disk, or 0.
 	FlushBytes() int64

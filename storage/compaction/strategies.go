@@ -92,7 +92,7 @@ func (s *Strategies) groupsIn(d *division, v *Inventory) (out []group) {
 	}
 	stripes := int64(len(d.borders) + 1)
 	s.byStripe, s.inStripe = map[stripeKey]Strategy{}, *s.o
-	s.inStripe.minSize, s.inStripe.tableSize = min(s.o.minSize, d.cutAbove)/stripes, max(s.o.tableSize/stripes, 1)
+	s.inStripe.minSize, s.inStripe.tableSize = min(s.o.minSize, totalSize(v.All)/spanningPart)/stripes, max(s.o.tableSize/stripes, 1)
 	for _, whole := range s.groups(v) {
 		parts := make([][]*Table, stripes+1) // the first part spans stripes
 		for _, t := range whole.inventory.Tables {
@@ -136,7 +136,7 @@ func (s *Strategies) Next(v *Inventory) *Task {
 	for _, g := range groups {
 		pending[g.strategy] = g.strategy.Pending(g.inventory)
 	}
-	first := func(g group) bool { return d != nil && g.spanning != v.Crowding.Tight }
+	first := func(g group) bool { return d != nil && g.spanning != (v.Crowding.Stage == Tight) }
 	slices.SortStableFunc(groups, func(a, b group) int {
 		return cmp.Or(row.CompareBools(first(b), first(a)), cmp.Compare(pending[b.strategy], pending[a.strategy]))
 	})
@@ -160,15 +160,19 @@ func (s *Strategies) Next(v *Inventory) *Task {
 			return t
 		}
 	}
-	return d.shape(s.idle.next(v, s.groups(v)))
+	if t := s.idle.next(v, s.groups(v)); t != nil {
+		return shaper(v, s.o)(t).shape(t)
+	}
+	return nil
 }
 
 // Major returns the tasks of a major compaction. They cover all SSTables that are neither used by a running task nor suspected of damage.
 func (s *Strategies) Major(v *Inventory, split bool) []*Task {
 	var out []*Task
-	d := divide(v, s.o)
+	divisionFor := shaper(v, s.o)
 	for _, g := range s.groups(v) {
 		for _, t := range g.strategy.Major(g.inventory, split) {
+			d := divisionFor(t)
 			if l, ok := g.strategy.(*leveled); ok && d != nil && t.Level > 0 {
 				// Each stripe has its own levels, so the first stripes must not fill the low levels for the whole table.
 				t.Level, t.LevelBytes = l.levelFor(totalSize(t.Inputs)), nil
@@ -183,7 +187,7 @@ func (s *Strategies) Major(v *Inventory, split bool) []*Task {
 // used by a running task or suspected of damage.
 func (s *Strategies) UserDefined(v *Inventory, ids map[string]bool) []*Task {
 	var out []*Task
-	d := divide(v, s.o)
+	divisionFor := shaper(v, s.o)
 	for _, g := range s.groups(v) {
 		free := slices.DeleteFunc(g.inventory.free(), func(t *Table) bool { return !ids[t.ID] })
 		if len(free) == 0 {
@@ -191,7 +195,7 @@ func (s *Strategies) UserDefined(v *Inventory, ids map[string]bool) []*Task {
 		}
 		t := g.strategy.Rewrite(g.inventory, free)
 		t.Reducible = false
-		out = append(out, d.shape(t))
+		out = append(out, divisionFor(t).shape(t))
 	}
 	return out
 }
@@ -223,13 +227,13 @@ func (t *Table) Meets(r token.Range) bool {
 // output as the compaction strategy prefers.
 func (s *Strategies) Singles(v *Inventory, tables []*Table, kind Kind) []*Task {
 	s.groups(v) // creates the strategies
-	d := divide(v, s.o)
+	divisionFor := shaper(v, s.o)
 	return sliceutil.Map(tables, func(t *Table) *Task {
 		alone := *v
 		alone.Tables, alone.All, alone.GCBefore = []*Table{t}, nil, math.MinInt64 // so that no SSTable is dropped unread as expired
 		task := s.byState[stateOf(t)].Rewrite(&alone, alone.Tables)
 		task.Kind, task.Reducible = kind, false
-		return d.shape(task)
+		return divisionFor(task).shape(task)
 	})
 }
 

@@ -128,6 +128,8 @@ type Task struct {
 	cutTogether int64
 	// attempt is true for a background task that starts although it may not fit on the disk.
 	attempt bool
+	// forRoom is true for a task that no strategy has asked for, and that serves only the free space.
+	forRoom bool
 
 	// Cutoff says which tombstones the task may have purged. It is set while the task runs.
 	Cutoff Cutoff
@@ -192,7 +194,7 @@ type Inventory struct {
 	FlushBytes int64
 	// Bootstrapping is true while the node is still receiving the data of its token ranges.
 	Bootstrapping bool
-	// Crowding is nil unless the disk is crowded.
+	// Crowding is nil if the disk is Roomy.
 	Crowding *Crowding
 	Rand     *rand.Rand
 }
@@ -258,6 +260,9 @@ func (o *options) strategy() Strategy {
 
 // leveled reports whether the strategy keeps SSTables in levels.
 func (o *options) leveled() bool { return o.class == "LeveledCompactionStrategy" }
+
+// unified reports whether the strategy is the unified one.
+func (o *options) unified() bool { return o.class == "UnifiedCompactionStrategy" }
 
 // byTime reports whether the strategy keeps data of different ages apart.
 func (o *options) byTime() bool {

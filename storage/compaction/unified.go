@@ -306,7 +306,8 @@ func (s *unified) sharded(v *Inventory, kind Kind, tables []*Table) *Task {
 	return t
 }
 
-// Major divides the available SSTables into groups that do not overlap each other, and returns one task for each group.
+// Major divides the available SSTables into groups that do not overlap each other, and returns one task for each group. On a Capped
+// disk there is only one group, so that the stripes of an earlier stage are joined.
 func (s *unified) Major(v *Inventory, _ bool) []*Task {
 	var out []*Task
 	var group []*Table
@@ -321,8 +322,9 @@ func (s *unified) Major(v *Inventory, _ bool) []*Task {
 		}
 		group = nil
 	}
+	joins := v.Crowding != nil && v.Crowding.Stage == Capped
 	for _, set := range overlapSets(v.free()) {
-		if !has.meets(set) {
+		if !joins && !has.meets(set) {
 			flush()
 		}
 		for _, t := range set {

@@ -173,6 +173,9 @@ func (s *Set) all(name string, f func(at string) error) error {
 // Open implements vfs.FS.
 func (s *Set) Open(name string) (vfs.File, error) { return first(s, name, s.FS.Open) }
 
+// Shared implements vfs.FS.
+func (s *Set) Shared(name string) bool { return slices.ContainsFunc(s.Places(name), s.FS.Shared) }
+
 // Stat implements vfs.FS.
 func (s *Set) Stat(name string) (vfs.Info, error) { return first(s, name, s.FS.Stat) }
 

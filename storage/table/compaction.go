@@ -70,6 +70,11 @@ func (s Compactable) Linked() map[string]bool {
 			}
 		}
 	}
+	for _, f := range s.Store.Current().Files() {
+		if d := f.Descriptor(); !linked[d.String()] && fsys.Shared(path.Join(s.Store.Dir, d.File(sstable.CompData))) {
+			linked[d.String()] = true
+		}
+	}
 	return linked
 }
 

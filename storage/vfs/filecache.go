@@ -38,6 +38,24 @@ func (NoAdvice) Bypass() {}
 // out, and the disk has less to do if the reads use the cache.
 func Cold(f Cacheable) bool { return f.Cached() < 7.0/8 }
 
+// Buffered is a file system whose files are never Cold, so all their reads use the system's cache.
+type Buffered struct{ FS }
+
+// Open implements FS.
+func (b Buffered) Open(name string) (File, error) {
+	f, err := b.FS.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	return bufferedFile{f}, nil
+}
+
+// bufferedFile is a file of a Buffered.
+type bufferedFile struct{ File }
+
+// Cached implements Cacheable.
+func (bufferedFile) Cached() float64 { return 1 }
+
 // OpenOnce opens a file that will be read once, in pieces of about BulkRead bytes. The reads of a Cold file bypass the cache.
 func OpenOnce(fsys FS, name string) (File, error) {
 	f, err := fsys.Open(name)

@@ -29,3 +29,27 @@ func TestTrickle(t *testing.T) {
 		}
 	}
 }
+
+// coldFS is a file system of whose files nothing is cached.
+type coldFS struct{ FS }
+
+func (u coldFS) Open(name string) (File, error) {
+	f, err := u.FS.Open(name)
+	return coldFile{f}, err
+}
+
+type coldFile struct{ File }
+
+func (coldFile) Cached() float64 { return 0 }
+
+func TestBufferedIsNeverCold(t *testing.T) {
+	mem := NewMem()
+	if err := WriteFile(mem, "f", nil); err != nil {
+		t.Fatal(err)
+	}
+	for cold, fsys := range map[bool]FS{true: coldFS{mem}, false: Buffered{coldFS{mem}}} {
+		if f, err := fsys.Open("f"); err != nil || Cold(f) != cold {
+			t.Errorf("%T: want cold %v: %v", fsys, cold, err)
+		}
+	}
+}

@@ -134,6 +134,9 @@ func (m *Mem) CrashClone(r *rand.Rand) *Mem {
 	return out
 }
 
+// Shared implements FS.
+func (m *Mem) Shared(string) bool { return false }
+
 // Mount implements FS. The result changes with CrashClone.
 func (m *Mem) Mount(string) string { return "memory " + strconv.Itoa(m.cuts) }
 

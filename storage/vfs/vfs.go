@@ -48,6 +48,9 @@ type FS interface {
 	// Mount names the present mount of the volume that holds a folder, or returns "" if that is unknown. Unsynced writes outlive their
 	// process as long as the name stays the same. A power cut changes it.
 	Mount(dir string) string
+	// Shared reports whether a file is known to share its blocks with a snapshot of the file system or with a clone, so that its removal
+	// would free nothing.
+	Shared(name string) bool
 	// SyncDir makes the creations, renames and removals of files in a folder durable.
 	SyncDir(dir string) error
 	// Lock locks a file, which it creates if necessary, until the result is closed. It fails if another process holds

@@ -79,6 +79,9 @@ func (rep *Reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	m.Own("writes_refused", "1 while a full disk or failing flushes stop writes.", metrics.One(engine.WritesRefused != nil))
 	m.Own("compaction_slowed_tables", "Tables whose writes are slowed because their compaction is behind.", int64(engine.TablesSlowed))
 	m.Own("compaction_write_delay_milliseconds_total", "Time that writes have waited because compaction was behind.", engine.WritesDelayed.Milliseconds())
+	m.Own("disk_stage", "How crowded the data directories are: 0 roomy, 1 capped, 2 striped, 3 tight.", int64(engine.DiskStage))
+	m.Own("disk_unfreed", "1 while compaction has stopped rewriting for room, because that freed nothing.", metrics.One(engine.DiskUnfreed))
+	m.Own("disk_write_delay_milliseconds_total", "Time that writes have waited to leave disk space to compaction.", engine.DiskDelay.Milliseconds())
 	m.Own("column_chunks_total", "Chunks that ColumnCompressor has stored by field.", engine.Columns.ByFields.Load())
 	m.Own("column_chunks_larger_total", "Chunks that ColumnCompressor has stored with Zstd, because that was smaller.", engine.Columns.Larger.Load())
 	m.Own("column_chunks_different_total", "Chunks that ColumnCompressor has stored with Zstd, because they did not come back as they were.",

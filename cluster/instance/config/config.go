@@ -84,6 +84,9 @@ type Config struct {
 	MemtableCleanupThreshold float64 // 0 means 0.5
 	MemtableFlushWriters     int
 	AutoCompaction           bool
+	CompactionStripes        bool
+	// DiskAccessMode allows direct reads if it is "auto".
+	DiskAccessMode string
 	// FileCacheBytes and KeyCacheBytes add up to the size of the cache for SSTable data. If both are 0, the size is a share of the memory
 	// limit.
 	FileCacheBytes int64

@@ -54,5 +54,12 @@ var memorySettings = section{"Memory and compaction", []setting{
 	tuned(tuning.Compactors),
 	truth("autocompaction_on_startup_enabled", func(c *Config) *bool { return &c.AutoCompaction }).byDefault(true).
 		says("Turn on automatic compaction when the node starts. With `false`, new tables are paused too, until the first `nodetool enableautocompaction`."),
+	truth("compaction_stripes", func(c *Config) *bool { return &c.CompactionStripes }).byDefault(true).
+		says("Let compaction [adapt to the free space](disks.md#free-space). With `false`, it cuts no SSTable, merges none for its space, " +
+			"and slows no write for it. Half of the disk should then stay free, as in Cassandra."),
+	choice("disk_access_mode", func(c *Config) *string { return &c.DiskAccessMode }, "", "auto", "standard", "mmap", "mmap_index_only", "legacy").
+		byDefault("auto").
+		says("With `auto`, compactions, repairs, backups and streams read past the system's file cache, unless it has most of the file. " +
+			"With `standard`, all reads use that cache. `mmap`, `mmap_index_only` and `legacy` mean `standard`."),
 	tuned(tuning.ColumnIndexSize),
 }}

@@ -11,7 +11,7 @@ import (
 
 // otherValues are tried in turn until a setting takes one.
 var otherValues = []string{
-	"true", "false", "7", "70", "1", "0.5", "7s", "7MiB", "7KiB", "20KiB", "7MiB/s", "ONE", "[comment]", "group", "all", "sai", "NONE", "die",
+	"true", "false", "7", "70", "1", "0.5", "7s", "7MiB", "7KiB", "20KiB", "7MiB/s", "ONE", "[comment]", "group", "all", "sai", "NONE", "die", "mmap",
 	"RandomPartitioner", "RackInferringSnitch", "PasswordAuthenticator", "CassandraAuthorizer", "CassandraNetworkAuthorizer",
 	"CassandraCIDRAuthorizer", "dynamic", "LeveledCompactionStrategy", "{enabled: true}", "{log_dir: x}", "{configurations: {a: {inherits: b}}}",
 }
