@@ -89,12 +89,22 @@ func (w *workload) run(node *start.Node) (err error) {
 	return nil
 }
 
-// writeSingle writes rows and compacts them while the volume is larger, so that the node has no reason to cut their SSTable.
+// writeSingle writes rows and compacts them while the volume is larger, so that the node has no reason to cut their SSTable. Compaction
+// then begins on the smaller volume, as it does after an upgrade.
 func (w *workload) writeSingle(keys []int) error {
 	if w.resize == nil {
 		return errors.New("-single needs a node of its own")
 	}
-	return errors.Join(w.resize(8*w.volume), w.write(keys), nodetool("flush"), nodetool("compact"), w.resize(w.volume))
+	if err := errors.Join(w.resize(8*w.volume), nodetool("disableautocompaction"), w.write(keys), nodetool("flush"), nodetool("compact")); err != nil {
+		return err
+	}
+	// The volume cannot shrink until the node has deleted the replaced files.
+	err := w.resize(w.volume)
+	for try := 0; err != nil && try < 30; try++ {
+		time.Sleep(time.Second)
+		err = w.resize(w.volume)
+	}
+	return errors.Join(err, nodetool("enableautocompaction"))
 }
 
 // nodetool runs a command on the keyspace of the workload.

@@ -52,7 +52,7 @@ type Crowding struct {
 	Capacity int64
 	// Room is the disk space for a task that starts now. LaterRoom is that space once the running tasks have ended.
 	Room, LaterRoom int64
-	// Loan is the space below the threshold of a full disk that a small task may use in addition. See Space.Loan.
+	// Loan is the space below the threshold of a full disk that a small task or a cut may use in addition. See Space.Loan.
 	Loan int64
 	// Piece is the size of the largest output of a background task, and Largest is the size above which an SSTable is cut.
 	Piece, Largest int64
@@ -103,10 +103,10 @@ func (c *Crowding) limit(room int64) int64 {
 	return max(min(room+c.Loan, 2*c.LargeStripe), room-c.Capacity/reservePart)
 }
 
-// canCut reports whether a task of Strategies.cutAlone fits into the given room. It may take nearly all of the room, and so make writes
-// slow, because the SSTable would otherwise stay uncut for good.
+// canCut reports whether a task of Strategies.cutAlone fits into the given room. It may take nearly all of the room and the loan, and so
+// make writes slow, because the SSTable would otherwise stay uncut for good.
 func (c *Crowding) canCut(t *Task, room int64) bool {
-	return len(t.Expired) > 0 || onDisk(t.Inputs)+t.overhead(c.LeastStripe) <= max(c.limit(room), room-c.Capacity/slackPart)
+	return len(t.Expired) > 0 || onDisk(t.Inputs)+t.overhead(c.LeastStripe) <= max(c.limit(room), room+c.Loan-c.Capacity/slackPart)
 }
 
 // admit returns a strategy's task, reduced to the inputs for which there is room, and with outputs of at most Crowding.Piece. It returns

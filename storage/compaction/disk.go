@@ -17,8 +17,8 @@ import (
 type Space struct {
 	// Spare is how much more can be written before the node refuses writes. It is negative on a full disk.
 	Spare int64
-	// Loan is how far unfinished outputs may exceed Spare without making the node refuse writes. Only the short steps on a crowded disk
-	// use it, so that they still fit when a burst of writes has taken their room.
+	// Loan is how far unfinished outputs may exceed Spare without making the node refuse writes. Only cuts and the short steps on a
+	// crowded disk use it, so that they still fit when a burst of writes has taken their room.
 	Loan int64
 	// Unflushed is the space that the memtables and the commit log take from Spare, and that a flush gives back.
 	Unflushed int64
@@ -109,6 +109,7 @@ func (m *Manager) measureDisk() {
 	}
 	spare := space.Spare + unfinished
 	c := &Crowding{Capacity: stored + max(spare+space.Unflushed, 0), LeastStripe: m.opts.LeastStripe, Full: space.full(unfinished)}
+	m.disk.measureBelow.Store(spare - c.Capacity/slackPart)
 	if c.Stage = stageOf(was, stored, c.Capacity, spare, c.Full); c.Stage == Roomy {
 		m.setCrowding(nil)
 		return
@@ -125,7 +126,6 @@ func (m *Manager) measureDisk() {
 	}
 	c.LaterRoom = c.Room + unfinished
 	c.setSizes(max(int64(math.Round(float64(space.Total)/float64(max(volume, 1)))), 1))
-	m.disk.measureBelow.Store(spare - c.Capacity/slackPart)
 	for _, st := range stores {
 		if c.Stage > Capped || st.Size() > c.Largest {
 			m.listLinked(st)

@@ -104,7 +104,7 @@ func (m *Manager) fit(ctx context.Context, job *Job, t *Task, inputs []Live) ([]
 	defer m.mu.Unlock()
 	for {
 		ended := m.steps
-		job.borrows = m.disk.crowding != nil && !m.disk.crowding.large(onDisk(read))
+		job.borrows = m.disk.crowding != nil && (t.forRoom && !t.attempt || !m.disk.crowding.large(onDisk(read)))
 		m.mu.Unlock()
 		room, err := m.roomWith(job.store, job.borrows)
 		m.mu.Lock()
