@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // These tests check that the safeguards of a crowded disk cost nothing before they are needed, and stop when they do not help.
@@ -82,6 +84,9 @@ func TestStripesStayUntilJoined(t *testing.T) {
 			d.fs.SetCapacity(smallVolume * 3 / 4)
 			d.must(d.write(0, rowsIn(58)))
 			d.settle()
+			if strategy == "Unified" { // without borders, it may merge the flushed SSTables with the pieces below them
+				d.must(d.e.Compactions().Major(d.t.Context(), d.table.ID, false))
+			}
 			d.fs.SetCapacity(smallVolume)
 			if bytes := d.rewritten(); bytes > 0 || len(d.files()) < 16 {
 				d.t.Errorf("%s: %d bytes are rewritten, and %d SSTables are left", strategy, bytes, len(d.files()))
@@ -140,16 +145,18 @@ func TestSharedBlocksAreNotCopied(t *testing.T) {
 
 // TestUselessCutsStop has SSTables that are due for stripes, and a file system that does not tell of its snapshot.
 func TestUselessCutsStop(t *testing.T) {
-	harness.Tier2(t)
+	harness.Tier3(t)
 	onSmallDisk(t, "SizeTiered", func(d *smallDisk) {
 		d.table.Options.Compaction["min_threshold"] = "32"
 		for i := range 12 {
 			d.uncut(i*rowsIn(6), (i+1)*rowsIn(6))
 		}
 		kept := d.snapshotFileSystem()
-		d.compaction.Throughput, d.compaction.Concurrent = 8<<10, 1
-		if bytes := d.rewritten(); bytes == 0 || bytes > smallVolume/7 || !d.e.Stats().DiskUnfreed {
-			d.t.Errorf("%d bytes are rewritten, and the stop is shown: %v", bytes, d.e.Stats().DiskUnfreed)
+		d.compaction.Throughput, d.compaction.Concurrent = 4<<10, 1
+		d.rewritten()
+		uncut := sliceutil.Count(d.files(), func(f *table.File) bool { return f.Size() > smallVolume/20 })
+		if uncut != 10 || !d.e.Stats().DiskUnfreed { // the node notices the loss during the second cut, which takes four minutes
+			d.t.Errorf("%d SSTables are uncut, and the stop is shown: %v", uncut, d.e.Stats().DiskUnfreed)
 		}
 		for name := range kept {
 			d.must(d.fs.Remove(path.Join("/snapshot", path.Base(name))))

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -64,5 +66,27 @@ func TestCappedDiskComesToRest(t *testing.T) {
 				tables = append(without(tables, task.Inputs), pretend(task, fmt.Sprint("new", step))...)
 			}
 		}
+	}
+}
+
+// TestUnfreed replaces SSTables on a disk with a capacity of 3200 bytes.
+func TestUnfreed(t *testing.T) {
+	for name, c := range map[string]struct {
+		replaced, capacity int64
+		after              time.Duration
+		stops              bool
+	}{
+		"the space comes back":     {200, 3190, time.Hour, false},
+		"it may still come back":   {200, 3000, time.Second, false},
+		"little has been replaced": {50, 3150, time.Hour, false},
+		"it stays away":            {200, 3000, time.Hour, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var u unfreed
+			u.add(c.replaced, 3200)
+			if time.Sleep(c.after); u.check(c.capacity) != c.stops || u.check(3200) {
+				t.Errorf("%s: %+v", name, u)
+			}
+		})
 	}
 }

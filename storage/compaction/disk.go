@@ -88,7 +88,7 @@ func (m *Manager) measureDisk() {
 		return
 	}
 	m.mu.Lock()
-	stores, was := slices.Collect(maps.Values(m.stores)), m.disk.stage()
+	stores, was, steps := slices.Collect(maps.Values(m.stores)), m.disk.stage(), m.steps
 	m.mu.Unlock()
 	var largest *member
 	var stored, most int64
@@ -100,7 +100,7 @@ func (m *Manager) measureDisk() {
 	}
 	// A node whose SSTables would all fit into one stripe has nothing to gain.
 	if stored < m.opts.LeastStripe {
-		m.setCrowding(nil)
+		m.setCrowding(nil, steps)
 		return
 	}
 	space, unfinished, err := m.measure()
@@ -111,7 +111,7 @@ func (m *Manager) measureDisk() {
 	c := &Crowding{Capacity: stored + max(spare+space.Unflushed, 0), LeastStripe: m.opts.LeastStripe, Full: space.full(unfinished)}
 	m.disk.measureBelow.Store(spare - c.Capacity/slackPart)
 	if c.Stage = stageOf(was, stored, c.Capacity, spare, c.Full); c.Stage == Roomy {
-		m.setCrowding(nil)
+		m.setCrowding(nil, steps)
 		return
 	}
 	_, volume, err := m.opts.FS.Space(largest.Dir())
@@ -136,7 +136,7 @@ func (m *Manager) measureDisk() {
 			m.mu.Unlock()
 		}
 	}
-	m.setCrowding(c)
+	m.setCrowding(c, steps)
 }
 
 // measure returns the free space, and the size of the unfinished outputs that the measurement may have seen.
@@ -164,8 +164,9 @@ func (m *Manager) listLinked(st *member) {
 
 var errCrowded = fmt.Errorf("%w, because the disk has become crowded", ErrStopped)
 
-// setCrowding records the result of a measurement, and lets the strategies look for a task that has become due.
-func (m *Manager) setCrowding(c *Crowding) {
+// setCrowding records the result of a measurement, and lets the strategies look for a task that has become due. The parameter
+// "steps" is Manager.steps from before the measurement.
+func (m *Manager) setCrowding(c *Crowding, steps uint64) {
 	m.mu.Lock()
 	old, was := cmp.Or(m.disk.crowding, new(Crowding)), m.disk.stage()
 	if m.disk.crowding = c; c == nil {
@@ -175,8 +176,14 @@ func (m *Manager) setCrowding(c *Crowding) {
 	if c.Stage == Roomy || c.Full && !old.Full {
 		m.disk.unfreed = unfreed{}
 	}
-	c.Unfreed = m.disk.unfreed.check(c.Capacity)
+	// The end of a step distorts a measurement, which may then count its outputs twice.
+	if c.Unfreed = old.Unfreed && m.disk.unfreed.replaced > 0; m.steps == steps {
+		c.Unfreed = m.disk.unfreed.check(c.Capacity)
+	}
 	for j := range m.jobs {
+		if len(j.removed) == 0 {
+			j.capacity = min(j.capacity, c.Capacity)
+		}
 		// By the time that a large merge ends, there may be no room left to cut its output.
 		if was == Roomy && c.Stage > Roomy && !j.trying && j.need > c.Largest && c.large(j.need) {
 			j.stop(errCrowded)

@@ -22,7 +22,7 @@ type Job struct {
 	kind   Kind
 	store  Store
 	tables []string
-	// capacity is Crowding.Capacity from before a task that serves only the free space. It is 0 for other tasks.
+	// capacity is the lowest Crowding.Capacity before a task that serves only the free space has replaced its inputs. It is 0 for other tasks.
 	capacity int64
 	// started is the time at which the job started.
 	started time.Time
