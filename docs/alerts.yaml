@@ -134,6 +134,11 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "The disk is nearly full, and compaction frees no more space."}
+      - alert: HelenusDiskUnfreed
+        expr: helenus_disk_unfreed == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "Compaction frees no disk space. Remove any snapshot of the file system."}
       - alert: HelenusUnreachable
         expr: up == 0 and on (job, instance) last_over_time(helenus_ready[1d])
         for: 2m

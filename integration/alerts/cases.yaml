@@ -244,6 +244,15 @@ tests:
         exp_alerts: [{exp_labels: {instance: bad, severity: warning}, exp_annotations: {summary: "The disk is nearly full, and compaction frees no more space."}}]
   - interval: 1m
     input_series:
+      - {series: 'helenus_disk_unfreed{instance="bad"}', values: '1x300'}
+      - {series: 'helenus_disk_unfreed{instance="good"}', values: '0x300'}
+    alert_rule_test:
+      - {alertname: HelenusDiskUnfreed, eval_time: 14m}
+      - alertname: HelenusDiskUnfreed
+        eval_time: 25m
+        exp_alerts: [{exp_labels: {instance: bad, severity: warning}, exp_annotations: {summary: "Compaction frees no disk space. Remove any snapshot of the file system."}}]
+  - interval: 1m
+    input_series:
       - {series: 'up{instance="bad"}', values: '0x300'}
       - {series: 'up{instance="good"}', values: '1x300'}
       - {series: 'helenus_ready{instance="bad"}', values: '1'}

@@ -26,7 +26,7 @@ func (OS) Shared(name string) bool {
 	if err != nil {
 		return false
 	}
-	defer f.Close()
+	defer func() { _ = f.Close() }() // nothing was written
 	m := fiemap{length: math.MaxInt64, wanted: 1}
 	_, _, failed := unix.Syscall(unix.SYS_IOCTL, f.Fd(), fiemapRequest, uintptr(unsafe.Pointer(&m)))
 	return failed == 0 && m.mapped == 1 && m.extentFlags&extentShared != 0
