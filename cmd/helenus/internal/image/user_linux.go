@@ -18,7 +18,6 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/node"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/volume"
-	"github.com/helenusdb/helenus/storage/logfolder"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -98,7 +97,7 @@ func (k Kind) HandOver(accept func() error, log *slog.Logger) error {
 	}
 	uid, gid, folders := os.Getuid(), os.Getgid(), k.Traits().volumes()
 	err := AsRoot(func() error {
-		folders = append(folders, linkedLogs(folders)...)
+		folders = append(folders, volume.LinkedLogs(folders)...)
 		errOther := errors.New("another owner")
 		if !slices.ContainsFunc(folders, func(dir string) bool { return eachForeign(dir, uid, func(string) error { return errOther }) != nil }) {
 			return nil
@@ -114,16 +113,6 @@ func (k Kind) HandOver(accept func() error, log *slog.Logger) error {
 		return final
 	}
 	return err
-}
-
-// linkedLogs returns the commit logs that version 0.4.0 has kept beside those of the given folders that are data folders.
-func linkedLogs(folders []string) (logs []string) {
-	for _, dir := range folders {
-		if log := filepath.Join(filepath.Dir(dir), logfolder.Name); slices.Contains(logfolder.Linkers(log), filepath.Clean(dir)) && exists(log) {
-			logs = append(logs, log)
-		}
-	}
-	return logs
 }
 
 // giveAll makes a user the owner of some folders and of everything in them.

@@ -54,6 +54,17 @@ func ChosenLog(dir string) string {
 	return ""
 }
 
+// LinkedLogs returns the commit logs that version 0.4.0 has kept beside those of the given folders that are data folders.
+func LinkedLogs(folders []string) (logs []string) {
+	for _, dir := range folders {
+		dir = path.Clean(dir)
+		if log := beside(dir, logName); slices.Contains(logfolder.Linkers(log), dir) && exists(log) {
+			logs = append(logs, log)
+		}
+	}
+	return logs
+}
+
 // checkLink returns an error if the user has removed the link since the node was killed. In Cassandra's images that gives up the log, as a
 // restore needs it, but here it leaves the log in place.
 func checkLink(dir string) error {
