@@ -109,6 +109,9 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 		defer noted.End()
 	}
 	defer e.tables.BeginWrite().End()
+	if !e.taking.Load() { // a drain has begun meanwhile, and waits only for the writes that had got this far
+		return Commit{}, false, e.notTaking()
+	}
 	stores := e.tables.All()
 	for _, b := range views.bases {
 		if stores.At(b.store.ID) != b.store || basisOf(stores, b.store) != b {

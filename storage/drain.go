@@ -28,6 +28,7 @@ func (e *Engine) Drain(ctx context.Context) error {
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
+		e.tables.AwaitWrites()
 		e.compactions.Close()
 	}()
 	select {
@@ -35,7 +36,6 @@ func (e *Engine) Drain(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	// Writes admitted before the drain may arrive after the first flush.
 	for e.dirty() {
 		if err := ctx.Err(); err != nil {
 			return err
