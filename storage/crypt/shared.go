@@ -2,9 +2,9 @@ package crypt
 
 import (
 	"io/fs"
-	"sync"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -18,8 +18,8 @@ type shared struct {
 	users atomic.Int32
 
 	// syncing is held shared during a sync, and exclusively while the file is replaced. A sync does not hold mu, so that appends go on.
-	syncing sync.RWMutex
-	mu      sync.RWMutex // guards the rest; taken after syncing
+	syncing longlock.SharedDisk
+	mu      longlock.SharedDisk // guards the rest; taken after syncing
 	content
 	// reserved is the size for which the file's owner has reserved disk space.
 	reserved int64

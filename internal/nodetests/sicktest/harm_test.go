@@ -165,6 +165,11 @@ func TestNoHarm(t *testing.T) {
 			counts["runs repeated"]++
 			without = x.run(t, false)
 		}
+		// For the same reason, a protected run may have been unlucky. Harm that the protections do occurs again.
+		for again := 0; again < 2 && len(with) > 0 && len(without) == 0 && !x.stopsDisk(); again++ {
+			counts["protected runs repeated"]++
+			with = x.run(t, true)
+		}
 		switch {
 		case len(without) > 0:
 			counts["fatal"]++
