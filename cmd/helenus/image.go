@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,12 +27,6 @@ func cassandra(args []string) int {
 		return run(append([]string{"cassandra"}, args...))
 	}
 	args = append([]string{"cassandra", "--" + entryFlag}, args...)
-	ctx := context.Background()
-	if os.Getpid() == 1 { // a container may be stopped at once, and Go would then exit with 2
-		var stop func()
-		ctx, stop = signal.NotifyContext(ctx, endings()...)
-		defer stop()
-	}
 	if kind.Traits().HasModel {
 		defer outliveSignals()()
 	}
@@ -41,7 +34,7 @@ func cassandra(args []string) int {
 		fmt.Fprintf(os.Stderr, "helenus: %v%s\n", err, containerAdvice(args, err))
 		return 1
 	}
-	return runWith(ctx, args)
+	return run(args)
 }
 
 // logOutput returns where a node logs. Scripts search the stdout of Cassandra's images.

@@ -2,7 +2,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -30,10 +29,7 @@ func main() {
 }
 
 // run carries out one call and returns its exit code.
-func run(args []string) int { return runWith(context.Background(), args) }
-
-// runWith is run with a context, whose end stops a node.
-func runWith(ctx context.Context, args []string) int {
+func run(args []string) int {
 	root := &cobra.Command{
 		Use:           "helenus",
 		Short:         "Apache Cassandra as one binary",
@@ -61,7 +57,7 @@ func runWith(ctx context.Context, args []string) int {
 		return printVersionLine()
 	}
 	root.SetArgs(folderNamedAsStep(longPassword(args)))
-	cmd, err := root.ExecuteContextC(ctx)
+	cmd, err := root.ExecuteC()
 	if err = withKeyAdvice(cmd, err); err == nil {
 		return 0
 	}

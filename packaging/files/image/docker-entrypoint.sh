@@ -1,6 +1,5 @@
 #!/bin/bash
 # Runs the container's command. Derived images remove the last line or insert their own before it, so that line must stay as it is.
-trap 'exit 0' TERM # a container's first process would ignore the signal
 case ${1--} in
 -*) set -- cassandra -f "$@" ;;
 esac

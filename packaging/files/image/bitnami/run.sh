@@ -1,6 +1,5 @@
 #!/bin/bash
 # Runs the node in the foreground, after it has stopped a node that setup.sh has started.
-trap 'exit 0' TERM # a container's first process would ignore the signal
 if [ -n "${VIA_HELENUS_ENTRY_POINT:-}" ]; then
 	exit 0 # the caller is an init script, so the node runs already
 fi
