@@ -1,9 +1,12 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"path"
+	"slices"
 	"testing"
 	"time"
 
@@ -30,21 +33,60 @@ func (d *smallDisk) settle() {
 	time.Sleep(10 * time.Minute)
 }
 
+// uncutEach writes one SSTable with new rows for each percentage of the volume.
+func (d *smallDisk) uncutEach(percents []int) {
+	d.table.Options.Compaction["min_threshold"] = "8" // so the strategy has nothing to merge
+	sum := 0
+	for _, percent := range percents {
+		d.uncut(rowsIn(sum), rowsIn(sum+percent))
+		sum += percent
+	}
+}
+
 // TestNothingIsCutThatFits starts with SSTables of an eighth of the volume or less, and with one large SSTable whose copy still fits.
 func TestNothingIsCutThatFits(t *testing.T) {
 	harness.Tier2(t)
 	for _, percents := range [][]int{{12, 12, 12, 9}, {12, 12, 12, 12, 7}, {12, 12, 12, 12, 12, 9}, {41}} {
 		onSmallDisk(t, "SizeTiered", func(d *smallDisk) {
-			d.table.Options.Compaction["min_threshold"] = "8" // so the strategy has nothing to merge
-			sum := 0
-			for _, percent := range percents {
-				d.uncut(rowsIn(sum), rowsIn(sum+percent))
-				sum += percent
-			}
+			d.uncutEach(percents)
 			if bytes := d.rewritten(); bytes > 0 || d.e.Stats().DiskStage != compaction.Capped {
 				d.t.Errorf("SSTables of %v %%: %d bytes are rewritten in stage %d", percents, bytes, d.e.Stats().DiskStage)
 			}
 		})
+	}
+}
+
+// TestTransientFilesCutNothing lets files take a tenth of the volume for ten minutes. If they stayed, the first table would be due for
+// stripes, and the second for a cut.
+func TestTransientFilesCutNothing(t *testing.T) {
+	harness.Tier2(t)
+	for name, occupy := range map[string]func(*smallDisk, *table.File){
+		"a replaced SSTable is still read": func(d *smallDisk, f *table.File) {
+			f.Hold()
+			defer f.Release()
+			d.must(d.e.Compactions().UserDefined(d.t.Context(), d.table.ID, []string{f.Descriptor().String()}))
+			time.Sleep(10 * time.Minute)
+		},
+		"an index file is written": func(d *smallDisk, f *table.File) {
+			_ = f.ReplaceIndexes(func(w io.Writer) error { // it fails, because zeros are no index
+				_, err := w.Write(make([]byte, f.Size()))
+				d.must(err)
+				time.Sleep(10 * time.Minute)
+				return io.ErrUnexpectedEOF
+			})
+		},
+	} {
+		for _, percents := range [][]int{{10, 12, 12, 12, 12, 10}, {10, 34}} {
+			onSmallDisk(t, "SizeTiered", func(d *smallDisk) {
+				d.uncutEach(percents)
+				d.restart()
+				occupy(d, slices.MinFunc(d.files(), func(a, b *table.File) int { return cmp.Compare(a.Size(), b.Size()) }))
+				time.Sleep(10 * time.Minute)
+				if stage, left := d.e.Stats().DiskStage, d.e.tables.TransientBytes(); len(d.files()) != len(percents) || stage != compaction.Capped || left != 0 {
+					d.t.Errorf("%s beside %v %%: %d SSTables and %d transient bytes are left in stage %d", name, percents, len(d.files()), left, stage)
+				}
+			})
+		}
 	}
 }
 
@@ -57,6 +99,7 @@ func TestAppendsCostNoMore(t *testing.T) {
 			onSmallDisk(t, strategy, func(d *smallDisk) {
 				d.fs.SetCapacity(capacity)
 				d.table.Options.Compaction["min_sstable_size"] = "50000"
+				d.restart() // so that the strategy reads the option
 				for n := range 70 {
 					d.must(d.write(n*rowsIn(1), (n+1)*rowsIn(1)))
 					d.settle()

@@ -53,6 +53,7 @@ func onSmallDisk(t *testing.T, strategy string, test func(*smallDisk)) {
 		d.fs.SetCapacity(smallVolume)
 		d.open()
 		defer func() { d.e.Close() }()
+		synctest.Wait() // compaction now rests, so the test may change the table's options
 		test(d)
 	})
 }

@@ -40,10 +40,11 @@ func (m *maintenance) space(memtables int64) (compaction.Space, error) {
 	return compaction.Space{Spare: spare, Loan: threshold(total) / 2, Total: total, Refusing: m.throttle.pressure.Load().diskFull()}, err
 }
 
-// spaceForCompaction is maintenance.space with the field Unflushed.
+// spaceForCompaction is maintenance.space with the fields Unflushed and Transient.
 func (m *maintenance) spaceForCompaction(memtables int64) (compaction.Space, error) {
+	transient := m.tables.TransientBytes() // the measurement may still see files that are deleted meanwhile
 	s, err := m.space(memtables)
-	s.Unflushed = memtables
+	s.Unflushed, s.Transient = memtables, max(transient, m.tables.TransientBytes())
 	// A volume of the same size is taken for the same volume. A mistake only delays the stripes a little.
 	if _, total, failed := m.opts.FS.Space(m.logDir); failed == nil && total == s.Total {
 		s.Unflushed += m.log.Size()

@@ -13,14 +13,15 @@ const (
 
 // crowdedBugs break the rules by which compaction works on a crowded disk.
 var crowdedBugs = []bug{
-	{"crowded: no disk is striped", crowdingFile, "striped := float64(stored) > share*float64(capacity)", "striped := share < 0", engineTests, overwrites},
-	{"crowded: each disk is striped", crowdingFile, "striped := float64(stored) > share*float64(capacity)", "striped := share > 0", engineTests, "TestNothingIsCutThatFits"},
+	{"crowded: no disk is striped", crowdingFile, "lastingFill > 0.75", "lastingFill < 0", engineTests, overwrites},
+	{"crowded: each disk is striped", crowdingFile, "lastingFill > 0.75", "lastingFill > 0", engineTests, "TestNothingIsCutThatFits"},
+	{"crowded: transient files bring stripes", diskFile, "Transient: space.Transient, ", "", engineTests, "TestTransientFilesCutNothing"},
 	{"crowded: merges leave large SSTables", crowdingFile, "return piecesOf(kept, c.Piece).cut(t)", "return t", engineTests, "TestAppendsCostNoMore"},
 	{"crowded: stripes are merged again", stripesFile, " || c.hasBorder(r, o)", "", engineTests, "TestStripesStayUntilJoined"},
 	{"crowded: only Data.db counts", stripesFile, "float64(t.onDisk())", "float64(t.Size)", compactionTests, "TestAllFilesCount"},
 	{"crowded: useless cuts go on", crowdingFile, "c.Unfreed || ", "", engineTests, "TestUselessCutsStop"},
 	{"crowded: writes are never slowed", "storage/diskguard.go", "if g.squeeze == 0 {", "if g.squeeze >= 0 {", engineTests, overwrites},
-	{"crowded: no stripe is merged for its space", reliefFile, "c == nil || c.Stage < Tight || m.closed", "c == nil || c.Capacity > 0", engineTests, overwrites},
+	{"crowded: no stripe is merged for its space", reliefFile, "m.disk.crowding.Stage < Tight || m.closed", "m.disk.crowding.Stage <= Tight", engineTests, overwrites},
 	{"crowded: stripes are merged without a gain", reliefFile, "gain := s.gain(v, tables)", "gain := s.gain(v, tables) + 1", engineTests, "TestDiskFullOfLiveData"},
 	{"crowded: new tombstones promise nothing", reliefFile, "max(1-inRun, v.gainFrom(run, tables))", "1 - inRun", compactionTests, "TestGainOfStripe"},
 	{"crowded: tombstones wait for the next cut", spanningFile, "size == 0 || v.Crowding.Stage < Tight", "size >= 0", engineTests, "TestDeletionsMakeRoom"},

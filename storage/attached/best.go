@@ -48,6 +48,8 @@ type ranking struct {
 	limit int
 	hits  []vector.Hit
 	all   bool
+	// floor, unless 0, says that the last search has left out the hits with this score or less.
+	floor float32
 	// first is the row of hits[0]. Its key is nil until it has been looked up.
 	first index.Entry
 }
@@ -164,7 +166,7 @@ func (s *Search) admits(position []byte) bool {
 func (s *Search) nextHit(rankings []*ranking, least int) (h hit, more bool) {
 	var first *ranking
 	for _, r := range rankings {
-		if len(r.hits) == 0 && !r.all {
+		if len(r.hits) == 0 && !r.all && r.floor == 0 {
 			if r.limit >= maxHits {
 				return h, false
 			}
@@ -177,6 +179,15 @@ func (s *Search) nextHit(rankings []*ranking, least int) (h hit, more bool) {
 			r.hits[0].Score == first.hits[0].Score && compareHits(s.read.Table, s.firstHit(r), s.firstHit(first)) < 0) {
 			first = r
 		}
+	}
+	reached := false
+	for _, r := range rankings {
+		if r.floor > 0 && (first == nil || first.hits[0].Score <= r.floor) {
+			r.hits, r.first, r.floor, reached = nil, index.Entry{}, 0, true
+		}
+	}
+	if reached { // a hit that was left out may be the best one
+		return s.nextHit(rankings, least)
 	}
 	if first == nil {
 		return h, false

@@ -24,6 +24,8 @@ type wordQuery struct {
 	step    func() error
 	charged int
 	judge   *textJudge
+	// bar is a number of points that enough texts of one memtable or file exceed. The others need not look for weaker texts at first.
+	bar request.Points
 }
 
 type wordPart struct {
@@ -102,9 +104,10 @@ func (q *wordQuery) bestTexts(l *Leaders, rows Rows) (ok bool, err error) {
 // unknownPoints puts a text first whose words are not in the index.
 const unknownPoints = 1 << 62
 
-// bestOf returns a function for ranking.best. The callback "search" must pass texts to the function that it gets. "before" orders texts with
+// bestOf returns a function for r.best. The callback "search" must pass texts to the function that it gets. "before" orders texts with
 // equal scores, and is nil if they come in that order.
-func (q *wordQuery) bestOf(before func(a, b uint32) int, search func(offer func(scored))) func(int) ([]vector.Hit, bool) {
+func (q *wordQuery) bestOf(r *ranking, before func(a, b uint32) int, search func(offer func(scored))) func(int) ([]vector.Hit, bool) {
+	searched := false
 	return func(limit int) ([]vector.Hit, bool) {
 		if q.err = cmp.Or(q.err, q.paid.Take(32*limit)); q.err != nil {
 			return nil, false
@@ -119,20 +122,31 @@ func (q *wordQuery) bestOf(before func(a, b uint32) int, search func(offer func(
 			})
 			top = top[:min(len(top), limit)]
 		}
-		q.floor = 0
+		bar := q.bar
+		if searched {
+			bar = 0
+		}
+		q.floor, searched = bar, true
 		search(func(x scored) {
 			if top = append(top, x); len(top) < cap(top) {
 				return
 			}
 			trim()
-			if q.floor = top[limit-1].points; before != nil { // a later text may win a tie, even with a few points less
-				q.floor -= q.floor>>22 + 1
+			if q.floor = top[limit-1].points; before != nil { // a later text may win a tie
+				q.floor = below(q.floor)
 			}
 		})
-		trim()
-		return sliceutil.Map(top, func(x scored) vector.Hit { return vector.Hit{At: x.id, Score: x.points.Score()} }), len(top) < limit
+		if trim(); len(top) == limit {
+			q.bar = max(q.bar, below(top[limit-1].points))
+		} else {
+			r.floor = bar.Score()
+		}
+		return sliceutil.Map(top, func(x scored) vector.Hit { return vector.Hit{At: x.id, Score: x.points.Score()} }), len(top) < limit && bar == 0
 	}
 }
+
+// below returns slightly fewer points, whose score is lower even after rounding.
+func below(points request.Points) request.Points { return points - points>>22 - 1 }
 
 // run searches the ids [from, end). The callback "open" points a postings at the list of the i-th term.
 func (q *wordQuery) run(from, end uint32, open func(p *postings, i int)) {
@@ -189,7 +203,8 @@ func (q *wordQuery) rankView(v *wordView) *ranking {
 	entry := func(id uint32) index.Entry { return stored(v.chunks.At(v.positions[id])).Entry }
 	before := func(a, b uint32) int { return index.Compare(q.read.Table, entry(a), entry(b)) }
 	open, end := func(p *postings, i int) { p.openListed(v.lists[i]) }, uint32(len(v.positions))
-	best := q.bestOf(before, func(offer func(scored)) {
+	r := &ranking{entry: entry, all: end == 0}
+	best := q.bestOf(r, before, func(offer func(scored)) {
 		q.lengths = lengthReader{inMemory: v.lengths}
 		q.take = func(id uint32, points request.Points) {
 			if q.admits(v.chunks.At(v.positions[id])) {
@@ -198,13 +213,14 @@ func (q *wordQuery) rankView(v *wordView) *ranking {
 		}
 		q.run(0, end, open)
 	})
-	return &ranking{entry: entry, all: end == 0, best: func(limit int) ([]vector.Hit, bool) {
+	r.best = func(limit int) ([]vector.Hit, bool) {
 		hits, all := best(limit)
 		if v.totals.areLong() {
 			q.learn(hits, 0, end, open, func(id uint32) uint64 { return v.hashes[id] })
 		}
 		return hits, all
-	}}
+	}
+	return r
 }
 
 func (q *wordQuery) rankFile(f *File, parts []wordPart, window [2]uint32) *ranking {
@@ -214,7 +230,8 @@ func (q *wordQuery) rankFile(f *File, parts []wordPart, window [2]uint32) *ranki
 		q.lengths = lengthReader{window: f.window(sampling), of: x.Blobs[2], size: x.Blobs[2][1] / int64(x.End-x.First)}
 		return func(p *postings, i int) { p.openStored(&f.pages, x.lists[i]) }
 	}
-	best := q.bestOf(nil, func(offer func(scored)) {
+	r := &ranking{file: f, entry: rows.entry, all: window[0] == window[1]}
+	best := q.bestOf(r, nil, func(offer func(scored)) {
 		for _, x := range parts {
 			q.take = func(id uint32, points request.Points) {
 				if id += x.First; len(q.sieves) == 0 || q.sieves.pass(rows.printsFrom(id, id+1)[0]) {
@@ -224,7 +241,7 @@ func (q *wordQuery) rankFile(f *File, parts []wordPart, window [2]uint32) *ranki
 			q.run(max(window[0], x.First)-x.First, min(window[1], x.End)-x.First, enter(x))
 		}
 	})
-	return &ranking{file: f, entry: rows.entry, all: window[0] == window[1], best: func(limit int) ([]vector.Hit, bool) {
+	r.best = func(limit int) ([]vector.Hit, bool) {
 		hits, all := best(limit)
 		for _, x := range parts {
 			if hashes := f.window(sampling); len(x.Blobs) > 3 {
@@ -232,5 +249,6 @@ func (q *wordQuery) rankFile(f *File, parts []wordPart, window [2]uint32) *ranki
 			}
 		}
 		return hits, all
-	}}
+	}
+	return r
 }

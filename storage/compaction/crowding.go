@@ -19,76 +19,63 @@ const (
 	Tight
 )
 
-// These shares of the capacity decide the stage. A disk is Capped once its SSTables exceed one piece.
-const (
-	stripedFrom, stripedUntil = 0.75, 0.6
-	// A striped disk is Tight while less than 1/reservePart is free. On any disk, a large task leaves that much to the writes that arrive
-	// while it runs.
-	reservePart = 10
-)
-
-// These sizes are divisors of the capacity.
-const (
-	// An SSTable of 1/piecePart can still be cut when the disk becomes Striped.
-	piecePart = 8
-	// A token range is halved until it holds 1/smallStripePart. A stripe that exists may grow to 1/largeStripePart before it is halved
-	// again, because that rewrites its SSTables. Stripes that exist are joined if they hold 1/leastStripePart or less together.
-	largeStripePart, smallStripePart, leastStripePart = 32, 64, 256
-	// A task that starts beside others leaves 1/slackPart free, so that new writes do not stop one of them at once.
-	slackPart = 64
-	// Writes are slowed while they use up the last 1/slowPart that compaction does not need.
-	slowPart = 20
-)
-
 // defaultLeastStripe is the default of Options.LeastStripe.
 const defaultLeastStripe = 2 << 20
 
-// Crowding describes a disk that is not Roomy to the strategies. All sizes are in bytes, and count all files of an SSTable.
+// Crowding describes the disk to the strategies. All sizes are in bytes, and count all files of an SSTable. The zero value is a Roomy disk.
 type Crowding struct {
 	Stage Stage
 	// Full is true if the node refuses writes for lack of space.
 	Full bool
-	// Capacity is the size that all SSTables together can reach before writes are refused.
-	Capacity int64
-	// Room is the disk space for a task that starts now. LaterRoom is that space once the running tasks have ended.
-	Room, LaterRoom int64
-	// Loan is the space below the threshold of a full disk that a small task or a cut may use in addition. See Space.Loan.
-	Loan int64
-	// Piece is the size of the largest output of a background task, and Largest is the size above which an SSTable is cut.
-	Piece, Largest int64
-	// SmallStripe is the size to which stripes are halved, and LargeStripe is the size to which they may grow. LeastStripe is Options.LeastStripe.
-	SmallStripe, LargeStripe, LeastStripe int64
 	// Linked holds the ids of the table's SSTables that a snapshot or a backup keeps on the disk. Unfreed is true if something unknown does
 	// that, because the last rewrites have freed nothing.
 	Linked  map[string]bool
 	Unfreed bool
+
+	// Capacity is the size that all SSTables together can reach before writes are refused.
+	Capacity int64
+	// Transient is Space.Transient. It is missing from the capacity and the room, but nothing is cut for space that comes back by itself.
+	Transient int64
+	// Room is the disk space for a task that starts now. LaterRoom is that space once the running tasks have ended. Loan is Space.Loan.
+	Room, LaterRoom, Loan int64
+	// Piece is the size of the largest output of a background task, and Largest is the size above which an SSTable is cut.
+	Piece, Largest int64
+	// A token range is halved until it holds SmallStripe. A stripe may grow to LargeStripe before it is halved again, because that
+	// rewrites its SSTables. LeastStripe is Options.LeastStripe.
+	SmallStripe, LargeStripe, LeastStripe int64
 }
 
-// stageOf returns the stage of a disk, given its previous stage, the size of its SSTables, its capacity, and the bytes that can be written now.
-func stageOf(was Stage, stored, capacity, spare int64, full bool) Stage {
-	share := stripedFrom
-	if was >= Striped {
-		share = stripedUntil
-	}
-	striped := float64(stored) > share*float64(capacity)
+// reserve is the space that a large task leaves to the writes that arrive while it runs.
+func (c *Crowding) reserve() int64 { return c.Capacity / 10 }
+
+// slack is the space that a task leaves free if it starts beside others, so that new writes do not stop one of them at once.
+func (c *Crowding) slack() int64 { return c.Capacity / 64 }
+
+// slowZone is the last of the space that compaction does not need. Writes are slowed while they use it up.
+func (c *Crowding) slowZone() int64 { return c.Capacity / 20 }
+
+// setStage computes the stage from the previous one, the size of the SSTables, and the bytes that can be written now.
+func (c *Crowding) setStage(was Stage, stored, spare int64) {
+	fill, lastingFill := float64(stored)/float64(c.Capacity), float64(stored)/float64(c.Capacity+c.Transient)
+	striped := lastingFill > 0.75 || fill > 0.6 && was >= Striped
 	switch {
-	case full || striped && spare < capacity/reservePart:
-		return Tight
+	case c.Full || striped && spare < c.reserve():
+		c.Stage = Tight
 	case striped:
-		return Striped
-	case stored > capacity/piecePart:
-		return Capped
+		c.Stage = Striped
+	case fill > 1.0/8:
+		c.Stage = Capped
 	}
-	return Roomy
 }
 
 // setSizes computes the sizes of pieces and stripes. An SSTable lies on one volume, so a node with several volumes needs smaller ones.
 func (c *Crowding) setSizes(volumes int64) {
 	onVolume := c.Capacity / volumes
-	c.SmallStripe, c.LargeStripe = max(onVolume/smallStripePart, c.LeastStripe), max(onVolume/largeStripePart, 2*c.LeastStripe)
-	c.Piece, c.Largest = max(onVolume/piecePart, c.LargeStripe), c.LargeStripe
-	if c.Stage == Capped {
-		c.Largest = max(c.Piece, c.LaterRoom-onVolume/reservePart)
+	c.SmallStripe = max(onVolume/64, c.LeastStripe)
+	c.LargeStripe = max(onVolume/32, 2*c.LeastStripe)
+	c.Piece = max(onVolume/8, c.LargeStripe)
+	if c.Largest = c.LargeStripe; c.Stage == Capped {
+		c.Largest = max(c.Piece, c.LaterRoom+c.Transient-c.reserve()/volumes)
 	}
 }
 
@@ -100,29 +87,27 @@ func (c *Crowding) large(bytes int64) bool { return bytes > 2*c.LargeStripe }
 
 // limit returns the size of the largest background task that may start in the given room.
 func (c *Crowding) limit(room int64) int64 {
-	return max(min(room+c.Loan, 2*c.LargeStripe), room-c.Capacity/reservePart)
+	return max(min(room+c.Loan, 2*c.LargeStripe), room-c.reserve())
 }
 
 // canCut reports whether a task of Strategies.cutAlone fits into the given room. It may take nearly all of the room and the loan, and so
 // make writes slow, because the SSTable would otherwise stay uncut for good.
 func (c *Crowding) canCut(t *Task, room int64) bool {
-	return len(t.Expired) > 0 || onDisk(t.Inputs)+t.overhead(c.LeastStripe) <= max(c.limit(room), room+c.Loan-c.Capacity/slackPart)
+	return len(t.Expired) > 0 || onDisk(t.Inputs)+overhead(t.Bounds, c.LeastStripe) <= max(c.limit(room), room+c.Loan-c.slack())
 }
 
 // admit returns a strategy's task, reduced to the inputs for which there is room, and with outputs of at most Crowding.Piece. It returns
 // nil if no useful part of the task fits.
 func (c *Crowding) admit(t *Task) *Task {
-	if c == nil || t == nil || t.Relabel {
+	if c.Stage == Roomy || t == nil || t.Relabel {
 		return t
 	}
-	read, overhead := without(t.Inputs, t.Expired), t.overhead(c.LeastStripe)
+	read, extra := without(t.Inputs, t.Expired), overhead(t.Bounds, c.LeastStripe)
 	// Level 0 would grow without end if its merge into level 1 waited for more room.
-	if c.Stage == Capped && t.Level > 0 && t.fitting(read, c.limit(c.LaterRoom)-overhead) == nil {
-		if piecesOf(read, c.Piece).shape(t).Sliced {
-			return t
-		}
+	if c.Stage == Capped && t.Level > 0 && t.fitting(read, c.limit(c.LaterRoom)-extra) == nil && piecesOf(read, c.Piece).shape(t).Sliced {
+		return t
 	}
-	kept := t.fitting(read, c.limit(c.Room)-overhead)
+	kept := t.fitting(read, c.limit(c.Room)-extra)
 	if len(kept) < len(read) {
 		if onDisk(kept) > c.Piece && depth(kept) < 2 { // the merge would only write the same pieces again
 			kept = nil

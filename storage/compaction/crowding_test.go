@@ -53,7 +53,7 @@ func TestCappedDiskComesToRest(t *testing.T) {
 			if room < 25*percent || !slices.IsSorted(picks) {
 				continue
 			}
-			c, s := &Crowding{Stage: Capped, Capacity: 100 * percent, Room: room, LaterRoom: room}, NewStrategies(def)
+			c, s := Crowding{Stage: Capped, Capacity: 100 * percent, Room: room, LaterRoom: room}, NewStrategies(def)
 			c.setSizes(1)
 			for step := 0; ; step++ {
 				task := s.Next(&Inventory{Tables: tables, All: tables, Crowding: c, Rand: harness.Rand(1)})
@@ -65,6 +65,19 @@ func TestCappedDiskComesToRest(t *testing.T) {
 				}
 				tables = append(without(tables, task.Inputs), pretend(task, fmt.Sprint("new", step))...)
 			}
+		}
+	}
+}
+
+// TestMajorLeavesPiecesThatLast compacts tables of several sizes. The halves of 58 % of the capacity would be cut once the disk has got 3 % more.
+func TestMajorLeavesPiecesThatLast(t *testing.T) {
+	for size, pieces := range map[int64]int{4400: 1, 5000: 2, 5800: 4, 6300: 4} {
+		c := Crowding{Stage: Capped, Capacity: 10000, Room: 10000 - size, LaterRoom: 10000 - size}
+		c.setSizes(1)
+		tables := []*Table{between("all", 0, math.MaxUint64, size)}
+		tasks := NewStrategies(&schema.Table{}).Major(&Inventory{Tables: tables, All: tables, Crowding: c}, false)
+		if got := len(tasks[0].Bounds) + 1; got != pieces {
+			t.Errorf("%d of 10000 bytes are left in %d SSTables, want %d", size, got, pieces)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/internal/wake"
 )
 
@@ -22,6 +23,8 @@ type Space struct {
 	Loan int64
 	// Unflushed is the space that the memtables and the commit log take from Spare, and that a flush gives back.
 	Unflushed int64
+	// Transient is the space that replaced SSTables take until their last reader has ended, and index files while they are written.
+	Transient int64
 	// Total is the size of the volumes.
 	Total int64
 	// Refusing is true while the node refuses writes for lack of space.
@@ -33,31 +36,22 @@ const relistAfter = 2 * time.Second
 
 // diskState is what the manager knows about the disk.
 type diskState struct {
-	// crowding is the result of the last measurement, or nil on a roomy disk. The manager's mutex guards the pointer, and the value is immutable.
-	crowding *Crowding
-	unfreed  unfreed // guarded by the manager's mutex
+	// crowding is the result of the last measurement. The manager's mutex guards it and unfreed.
+	crowding Crowding
+	unfreed  unfreed
 	// The disk is measured again when Space.Spare falls below measureBelow, because the next flush may come too late for a cut.
 	measureBelow atomic.Int64
 	// unfinished is the size of the outputs of all running steps, in bytes.
 	unfinished atomic.Int64
-	// wanted is the room in bytes that writes must leave to compaction, or 0 if compaction has no use for it. slowWithin is the distance
-	// in bytes from that point at which writes begin to be slowed.
-	wanted, slowWithin atomic.Int64
-}
-
-// stage returns the result of the last measurement. The caller must hold the manager's mutex.
-func (d *diskState) stage() Stage {
-	if d.crowding == nil {
-		return Roomy
-	}
-	return d.crowding.Stage
+	// wanted is the room in bytes that writes must leave to compaction, or 0 if compaction has no use for it. slowZone is Crowding.slowZone.
+	wanted, slowZone atomic.Int64
 }
 
 // Stage returns the stage of the disk, and whether cuts and merges for space have stopped because they free nothing.
 func (m *Manager) Stage() (stage Stage, unfreed bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.disk.stage(), m.disk.crowding != nil && m.disk.crowding.Unfreed
+	return m.disk.crowding.Stage, m.disk.crowding.Unfreed
 }
 
 // UnfinishedDuring calls a function that measures the disk, and returns the bytes that the outputs of the running tasks took meanwhile. A
@@ -75,7 +69,7 @@ func (m *Manager) Squeeze(spare int64) float64 {
 		m.disk.measureBelow.Store(math.MinInt64)
 		wake.Up(m.wake)
 	}
-	wanted, within := m.disk.wanted.Load(), m.disk.slowWithin.Load()
+	wanted, within := m.disk.wanted.Load(), m.disk.slowZone.Load()
 	if wanted == 0 {
 		return 0
 	}
@@ -88,55 +82,53 @@ func (m *Manager) measureDisk() {
 		return
 	}
 	m.mu.Lock()
-	stores, was, steps := slices.Collect(maps.Values(m.stores)), m.disk.stage(), m.steps
+	stores, was, steps := slices.Collect(maps.Values(m.stores)), m.disk.crowding.Stage, m.steps
 	m.mu.Unlock()
-	var largest *member
-	var stored, most int64
-	for _, st := range stores {
-		size := st.Size()
-		if stored += size; size > most {
-			largest, most = st, size
-		}
-	}
-	// A node whose SSTables would all fit into one stripe has nothing to gain.
-	if stored < m.opts.LeastStripe {
-		m.setCrowding(nil, steps)
-		return
-	}
-	space, unfinished, err := m.measure()
+	c, err := m.crowdingOf(stores, was)
 	if err != nil {
 		return
 	}
-	spare := space.Spare + unfinished
-	c := &Crowding{Capacity: stored + max(spare+space.Unflushed, 0), LeastStripe: m.opts.LeastStripe, Full: space.full(unfinished)}
-	m.disk.measureBelow.Store(spare - c.Capacity/slackPart)
-	if c.Stage = stageOf(was, stored, c.Capacity, spare, c.Full); c.Stage == Roomy {
-		m.setCrowding(nil, steps)
-		return
-	}
-	_, volume, err := m.opts.FS.Space(largest.Dir())
-	if err == nil {
-		c.Room, err = m.room(largest)
-	}
-	if err != nil {
-		return
-	}
-	if !c.Full {
-		c.Loan = space.Loan + min(space.Spare, 0)
-	}
-	c.LaterRoom = c.Room + unfinished
-	c.setSizes(max(int64(math.Round(float64(space.Total)/float64(max(volume, 1)))), 1))
 	for _, st := range stores {
-		if c.Stage > Capped || st.Size() > c.Largest {
+		if c.Stage > Capped {
 			m.listLinked(st)
-		}
-		if c.Stage == Capped && st.Size() > c.Largest { // one of its SSTables may be about to stop fitting
+		} else if c.Stage == Capped && st.Size() > c.Largest { // one of its SSTables may be about to stop fitting
+			m.listLinked(st)
 			m.mu.Lock()
 			m.due[st.Schema().ID] = true
 			m.mu.Unlock()
 		}
 	}
 	m.setCrowding(c, steps)
+}
+
+// crowdingOf measures the disk that the given stores share. The parameter "was" is its previous stage.
+func (m *Manager) crowdingOf(stores []*member, was Stage) (Crowding, error) {
+	stored := sliceutil.Sum(stores, (*member).Size)
+	if stored < m.opts.LeastStripe { // a node whose SSTables would all fit into one stripe has nothing to gain
+		return Crowding{}, nil
+	}
+	space, unfinished, err := m.measure()
+	if err != nil {
+		return Crowding{}, err
+	}
+	spare := space.Spare + unfinished
+	c := Crowding{Capacity: stored + max(spare+space.Unflushed, 0), Transient: space.Transient, LeastStripe: m.opts.LeastStripe}
+	c.Full = space.full(unfinished)
+	c.setStage(was, stored, spare)
+	if m.disk.measureBelow.Store(spare - c.slack()); c.Stage == Roomy {
+		return Crowding{}, nil
+	}
+	if !c.Full {
+		c.Loan = space.Loan + min(space.Spare, 0)
+	}
+	largest := slices.MaxFunc(stores, func(a, b *member) int { return cmp.Compare(a.Size(), b.Size()) })
+	_, volume, err := m.opts.FS.Space(largest.Dir())
+	if err == nil {
+		c.Room, err = m.room(largest)
+	}
+	c.LaterRoom = c.Room + unfinished
+	c.setSizes(max(int64(math.Round(float64(space.Total)/float64(max(volume, 1)))), 1))
+	return c, err
 }
 
 // measure returns the free space, and the size of the unfinished outputs that the measurement may have seen.
@@ -166,12 +158,9 @@ var errCrowded = fmt.Errorf("%w, because the disk has become crowded", ErrStoppe
 
 // setCrowding records the result of a measurement, and lets the strategies look for a task that has become due. The parameter
 // "steps" is Manager.steps from before the measurement.
-func (m *Manager) setCrowding(c *Crowding, steps uint64) {
+func (m *Manager) setCrowding(c Crowding, steps uint64) {
 	m.mu.Lock()
-	old, was := cmp.Or(m.disk.crowding, new(Crowding)), m.disk.stage()
-	if m.disk.crowding = c; c == nil {
-		c = new(Crowding)
-	}
+	old := m.disk.crowding
 	// Other files may have taken the space just when a rewrite ended, so a disk that becomes full gets another try.
 	if c.Stage == Roomy || c.Full && !old.Full {
 		m.disk.unfreed = unfreed{}
@@ -180,22 +169,23 @@ func (m *Manager) setCrowding(c *Crowding, steps uint64) {
 	if c.Unfreed = old.Unfreed && m.disk.unfreed.replaced > 0; m.steps == steps {
 		c.Unfreed = m.disk.unfreed.check(c.Capacity)
 	}
+	m.disk.crowding = c
 	for j := range m.jobs {
 		if len(j.removed) == 0 {
 			j.capacity = min(j.capacity, c.Capacity)
 		}
 		// By the time that a large merge ends, there may be no room left to cut its output.
-		if was == Roomy && c.Stage > Roomy && !j.trying && j.need > c.Largest && c.large(j.need) {
+		if old.Stage == Roomy && c.Stage > Roomy && !j.trying && j.need > c.Largest && c.large(j.need) {
 			j.stop(errCrowded)
 		}
 	}
 	m.mu.Unlock()
-	if c.Stage != was || c.Full != old.Full || c.Unfreed != old.Unfreed || c.LaterRoom > old.LaterRoom+c.SmallStripe/gainPart {
+	if c.Stage != old.Stage || c.Full != old.Full || c.Unfreed != old.Unfreed || c.LaterRoom > old.LaterRoom+c.SmallStripe/gainPart {
 		m.lookAgain()
 	}
-	if was < Striped && c.Stage >= Striped {
+	if old.Stage < Striped && c.Stage >= Striped {
 		m.opts.Log.Info("The disk is crowded, so large tables are now compacted in small parts of the token range", slog.Int64("capacity_bytes", c.Capacity))
-	} else if was >= Striped && c.Stage < Striped {
+	} else if old.Stage >= Striped && c.Stage < Striped {
 		m.opts.Log.Info("The disk is no longer crowded. nodetool compact joins the parts of a table again")
 	}
 	if c.Unfreed && !old.Unfreed {
@@ -203,25 +193,21 @@ func (m *Manager) setCrowding(c *Crowding, steps uint64) {
 	}
 }
 
-// crowdingLocked describes the disk to the strategies of a store. It returns nil if the disk is roomy.
-func (m *Manager) crowdingLocked(st *member) *Crowding {
-	if m.disk.crowding == nil {
-		return nil
-	}
-	c := *m.disk.crowding
+// crowdingLocked describes the disk to the strategies of a store.
+func (m *Manager) crowdingLocked(st *member) Crowding {
+	c := m.disk.crowding
 	c.Linked = st.linked
 	if promised, any := m.promisedLocked(nil); any {
-		c.Room -= promised + c.Capacity/slackPart + c.Loan // the loan is for a task that could not start even alone
+		c.Room -= promised + c.slack() + c.Loan // the loan is for a task that could not start even alone
 	}
-	return &c
+	return c
 }
 
 // publishWanted tells Squeeze how much room the running and waiting background tasks need. Only the manager's loop calls it.
 func (m *Manager) publishWanted() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c := m.disk.crowding
-	if c == nil {
+	if m.disk.crowding.Stage == Roomy {
 		m.disk.wanted.Store(0)
 		return
 	}
@@ -242,6 +228,6 @@ func (m *Manager) publishWanted() {
 			r.need = max(r.need, s.roomForCuts(divide(v, s.o), v))
 		}
 	}
-	m.disk.slowWithin.Store(c.Capacity / slowPart)
+	m.disk.slowZone.Store(m.disk.crowding.slowZone())
 	m.disk.wanted.Store(r.need)
 }

@@ -408,8 +408,8 @@ func (m *Manager) claimBackgroundLocked(st *member, t *Task) *Job {
 	if t.forRoom {
 		job.capacity = m.disk.crowding.Capacity
 	}
-	if job.trying = t.attempt; m.disk.crowding != nil && !t.attempt && !t.Sliced {
-		job.need = onDisk(without(t.Inputs, t.Expired)) + t.overhead(m.opts.LeastStripe)
+	if job.trying = t.attempt; m.disk.crowding.Stage > Roomy && !t.attempt && !t.Sliced {
+		job.need = onDisk(without(t.Inputs, t.Expired)) + overhead(t.Bounds, m.opts.LeastStripe)
 	}
 	return job
 }

@@ -32,7 +32,7 @@ func (s *Strategies) relief(v *Inventory) (best relief) {
 	if s.o.byTime() {
 		return best
 	}
-	c, d := v.Crowding, divide(v, s.o)
+	c, d := &v.Crowding, divide(v, s.o)
 	for _, g := range s.groupsIn(d, v) {
 		tables := sliceutil.Filter(g.inventory.sound(), func(t *Table) bool { return !c.stays(t) })
 		if g.spanning {
@@ -40,7 +40,7 @@ func (s *Strategies) relief(v *Inventory) (best relief) {
 		}
 		need := onDisk(tables)
 		if g.spanning {
-			need = min(need, 2*d.cutAbove) + (&Task{Bounds: d.borders}).overhead(c.LeastStripe)
+			need = min(need, 2*d.cutAbove) + overhead(d.borders, c.LeastStripe)
 		}
 		fits := need <= c.limit(c.LaterRoom)
 		if len(tables) == 0 || !fits && !g.spanning {
@@ -114,7 +114,7 @@ func largestRun(tables []*Table) (run []*Table) {
 
 // reliefLocked returns the best work among all stores that frees space, and the store of its task. There is none unless the disk is tight.
 func (m *Manager) reliefLocked() (best relief, of *member) {
-	if c := m.disk.crowding; c == nil || c.Stage < Tight || m.closed {
+	if m.disk.crowding.Stage < Tight || m.closed {
 		return best, nil
 	}
 	for _, st := range m.stores {

@@ -41,7 +41,7 @@ func between(id string, first, last uint64, size int64) *Table {
 // leave that room even after they have taken a part of it, but only while a merge is due.
 func TestRoomForCutThatNoLongerFits(t *testing.T) {
 	work := func(tables []*Table, room int64) relief {
-		c := &Crowding{Capacity: 4000, Room: room, LaterRoom: room, SmallStripe: 170, LargeStripe: 190, Largest: 190, Piece: 500, LeastStripe: 640, Stage: Tight}
+		c := Crowding{Capacity: 4000, Room: room, LaterRoom: room, SmallStripe: 170, LargeStripe: 190, Largest: 190, Piece: 500, LeastStripe: 640, Stage: Tight}
 		return NewStrategies(&schema.Table{}).relief(&Inventory{Tables: tables, All: tables, Crowding: c})
 	}
 	tables := []*Table{between("flushed", 0, math.MaxUint64, 10)}
@@ -62,7 +62,7 @@ func TestRoomForCutThatNoLongerFits(t *testing.T) {
 func TestSmallCutWaitsForLargeOnes(t *testing.T) {
 	tables := []*Table{between("running", 0, math.MaxUint64, 1000), between("waiting", 0, math.MaxUint64, 1000), between("small", 0, math.MaxUint64, 100)}
 	for room, starts := range map[int64]bool{1100: false, 2000: true} {
-		c := &Crowding{Capacity: 4000, Room: room - 900, LaterRoom: room, SmallStripe: 170, LargeStripe: 190, Largest: 190, Piece: 500, LeastStripe: 64, Stage: Striped}
+		c := Crowding{Capacity: 4000, Room: room - 900, LaterRoom: room, SmallStripe: 170, LargeStripe: 190, Largest: 190, Piece: 500, LeastStripe: 64, Stage: Striped}
 		task := NewStrategies(&schema.Table{}).Next(&Inventory{Tables: tables, All: tables, Running: idSet{"running": true}, Crowding: c})
 		if (task != nil) != starts {
 			t.Errorf("with a room of %d, the task is %+v", room, task)
@@ -73,7 +73,7 @@ func TestSmallCutWaitsForLargeOnes(t *testing.T) {
 // TestRoomOfRunningSteps checks that writes leave room to all background steps together. An operator's step only tries, and gets none.
 func TestRoomOfRunningSteps(t *testing.T) {
 	m := NewManager(Options{})
-	m.disk.crowding = &Crowding{Capacity: 2000}
+	m.disk.crowding = Crowding{Stage: Capped, Capacity: 2000}
 	m.jobs = map[*Job]bool{{need: 100}: true, {need: 200}: true, {need: 500, trying: true}: true}
 	if m.publishWanted(); m.Squeeze(300) != 1 || m.Squeeze(400) != 0 {
 		t.Errorf("the squeeze is %v at the room of the steps, and %v at a twentieth of the capacity from it", m.Squeeze(300), m.Squeeze(400))
@@ -85,7 +85,7 @@ func TestAllFilesCount(t *testing.T) {
 	heavy := between("heavy", 0, math.MaxUint64, 290)
 	heavy.AllFiles = 2900
 	for stage, pieces := range map[Stage]int{Capped: 4, Striped: 32} {
-		c := &Crowding{Stage: stage, Capacity: 6400, Room: 3500, LaterRoom: 3500}
+		c := Crowding{Stage: stage, Capacity: 6400, Room: 3500, LaterRoom: 3500}
 		c.setSizes(1)
 		tables := []*Table{heavy}
 		if task := NewStrategies(&schema.Table{}).Next(&Inventory{Tables: tables, All: tables, Crowding: c}); task == nil || len(task.Bounds)+1 != pieces {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/internal/wake"
 )
@@ -66,9 +67,9 @@ func (m *Manager) promisedLocked(except *Job) (bytes int64, any bool) {
 // 32 KiB by default, for about eight files that each end in a partly used block.
 const blocksPart = 64
 
-// overhead returns the disk space that a task needs beside a copy of its inputs, because it writes several outputs.
-func (t *Task) overhead(leastStripe int64) int64 {
-	return int64(len(t.Bounds)) * leastStripe / blocksPart
+// overhead returns the disk space that a task needs beside a copy of its inputs, because it ends its outputs at the given bounds.
+func overhead(bounds []token.Token, leastStripe int64) int64 {
+	return int64(len(bounds)) * leastStripe / blocksPart
 }
 
 // fitting leaves out the largest of the SSTables that a task reads, until a copy of the rest fits into the room. It returns nil if the task
@@ -98,13 +99,13 @@ func (m *Manager) fit(ctx context.Context, job *Job, t *Task, inputs []Live) ([]
 	}
 	read := sliceutil.Map(inputs, func(l Live) *Table { return l.Table })
 	// The outputs are larger than a copy if the table no longer has the compressor of its inputs.
-	growth := sliceutil.Sum(inputs, func(l Live) int64 { return l.Reader.Growth(l.Projection.Table()) })
+	extra := overhead(t.Bounds, m.opts.LeastStripe) + sliceutil.Sum(inputs, func(l Live) int64 { return l.Reader.Growth(l.Projection.Table()) })
 	defer context.AfterFunc(ctx, m.wakeAll)()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for {
 		ended := m.steps
-		job.borrows = m.disk.crowding != nil && (t.forRoom && !t.attempt || !m.disk.crowding.large(onDisk(read)))
+		job.borrows = m.disk.crowding.Stage > Roomy && (t.forRoom && !t.attempt || !m.disk.crowding.large(onDisk(read)))
 		m.mu.Unlock()
 		room, err := m.roomWith(job.store, job.borrows)
 		m.mu.Lock()
@@ -112,8 +113,7 @@ func (m *Manager) fit(ctx context.Context, job *Job, t *Task, inputs []Live) ([]
 			return nil, err
 		}
 		promised, others := m.promisedLocked(job)
-		overhead := t.overhead(m.opts.LeastStripe) + growth
-		if onDisk(read)+overhead > room-promised {
+		if onDisk(read)+extra > room-promised {
 			switch {
 			case ctx.Err() != nil:
 				return nil, context.Cause(ctx)
@@ -123,14 +123,14 @@ func (m *Manager) fit(ctx context.Context, job *Job, t *Task, inputs []Live) ([]
 				m.awaitStepLocked(ctx)
 				continue
 			case !job.trying:
-				kept := t.fitting(read, room-promised-overhead)
+				kept := t.fitting(read, room-promised-extra)
 				if kept == nil {
-					return nil, lacking(onDisk(read)+overhead, room-promised, read)
+					return nil, lacking(onDisk(read)+extra, room-promised, read)
 				}
 				read = kept
 			}
 		}
-		job.need, job.allowed = onDisk(read)+overhead, room
+		job.need, job.allowed = onDisk(read)+extra, room
 		job.total.Store(totalSize(read))
 		kept := setOf(read)
 		return sliceutil.Filter(inputs, func(l Live) bool { return kept[l.ID] }), nil
@@ -152,7 +152,7 @@ func (m *Manager) awaitStepLocked(ctx context.Context) {
 // next measurement does not count both them and their replacements.
 func (m *Manager) release(job *Job) {
 	m.mu.Lock()
-	matters := job.need > 0 && (m.disk.stage() >= Striped || job.need > job.allowed/slackPart)
+	matters := job.need > 0 && (m.disk.crowding.Stage >= Striped || job.need > job.allowed/64)
 	m.mu.Unlock()
 	if matters {
 		job.store.Reclaim()

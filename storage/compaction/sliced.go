@@ -113,17 +113,17 @@ func (s *slicer) compact(ctx context.Context, inputs []*Table, round int) error 
 func (s *slicer) split(ctx context.Context, crossing []*Table, cuts []token.Token, room int64, parts idSet, mayPostpone bool) error {
 	slices.SortFunc(crossing, byMaxTimestamp)
 	// Small SSTables are split together, as far as the room allows that.
-	together := min(s.task.cutTogether, room-(&Task{Bounds: cuts}).overhead(s.m.opts.LeastStripe))
+	together := min(s.task.cutTogether, room-overhead(cuts, s.m.opts.LeastStripe))
 	for must := s.repeated; len(crossing) > 0; must = false {
 		t, count := crossing[0], 1
 		for count < len(crossing) && t.Level == 0 && crossing[count].Level == 0 && onDisk(crossing[:count+1]) <= together {
 			count++
 		}
 		split := &Task{Kind: s.task.Kind, Inputs: crossing[:count], Level: t.Level, NoPurge: true, Bounds: boundsWithin(cuts, crossing[:count])}
-		if left, err := s.m.room(s.store); err == nil && mayPostpone && !must && split.overhead(s.m.opts.LeastStripe) > left/2 {
+		if left, err := s.m.room(s.store); err == nil && mayPostpone && !must && overhead(split.Bounds, s.m.opts.LeastStripe) > left/2 {
 			return errPostponed
 		}
-		if crossing = crossing[count:]; t.onDisk()+split.overhead(s.m.opts.LeastStripe) > room {
+		if crossing = crossing[count:]; t.onDisk()+overhead(split.Bounds, s.m.opts.LeastStripe) > room {
 			// The SSTable may still fit without what is overwritten, deleted or expired. That is most likely for the oldest ones.
 			split.NoPurge, split.AllRepaired, split.Provide = s.task.NoPurge, s.task.AllRepaired, ProvideCell
 		}

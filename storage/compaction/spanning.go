@@ -41,20 +41,20 @@ func (s *Strategies) roomForCuts(d *division, v *Inventory) int64 {
 	if d == nil {
 		return 0
 	}
-	c := v.Crowding
+	c := &v.Crowding
 	var largest, used int64
 	for _, t := range v.sound() {
 		if _, within := d.stripeOf(t); within || !s.oversized(c, t) || c.stays(t) || t.onDisk() > c.LaterRoom {
 			continue
 		}
-		if used += 2*d.cut(&Task{Inputs: []*Table{t}}).overhead(c.LeastStripe) + t.onDisk()/trailingPart; !v.Running[t.ID] {
+		if used += 2*overhead(boundsWithin(d.borders, []*Table{t}), c.LeastStripe) + t.onDisk()/trailingPart; !v.Running[t.ID] {
 			largest = max(largest, t.onDisk())
 		}
 	}
 	if largest == 0 {
 		return 0
 	}
-	return largest + used + c.Capacity/slackPart
+	return largest + used + c.slack()
 }
 
 // cutIsDue reports whether some small SSTables that span stripes are worth a cut. On a tight disk, a few bytes of tombstones can be worth it,
@@ -68,7 +68,7 @@ func (d *division) cutIsDue(v *Inventory, small []*Table) bool {
 
 // nextSpanning returns a task for the SSTables that span stripes, or nil.
 func (s *Strategies) nextSpanning(d *division, g group) *Task {
-	v, c := g.inventory, g.inventory.Crowding
+	v, c := g.inventory, &g.inventory.Crowding
 	// Large SSTables are cut one at a time, so that the other compactions go on.
 	busy := slices.ContainsFunc(v.All, func(t *Table) bool { return v.Running[t.ID] && c.large(t.onDisk()) })
 	free := v.free()
@@ -91,14 +91,14 @@ func (s *Strategies) nextSpanning(d *division, g group) *Task {
 		}
 	}
 	// The pieces of small SSTables must not take the room of the large ones.
-	if waits && c.LaterRoom-(&Task{Bounds: d.borders}).overhead(c.LeastStripe) < s.roomForCuts(d, v) {
+	if waits && c.LaterRoom-overhead(d.borders, c.LeastStripe) < s.roomForCuts(d, v) {
 		return nil
 	}
 	// On a Capped disk, small SSTables wait for their strategy's merge, unless the levels of the stripes need them.
 	if !s.o.byTime() && (c.Stage > Capped || s.o.leveled()) && d.cutIsDue(v, small) {
 		// The more SSTables are cut together, the fewer pieces result.
 		task := d.cut(s.o.task(v, Compact, small[:min(len(small), s.o.maxThreshold)]))
-		room := min(c.limit(c.Room)-task.overhead(c.LeastStripe), max(2*c.LargeStripe, 2*d.cutAbove))
+		room := min(c.limit(c.Room)-overhead(task.Bounds, c.LeastStripe), max(2*c.LargeStripe, 2*d.cutAbove))
 		for len(task.Inputs) > 0 && onDisk(task.Inputs) > room {
 			task.Inputs = task.Inputs[:len(task.Inputs)-1]
 		}
@@ -119,7 +119,7 @@ func (s *Strategies) nextSpanning(d *division, g group) *Task {
 // If the SSTable is larger than the room, the task leaves out what other SSTables have overwritten or deleted, and hopes that the rest
 // fits. The oldest SSTable has the best chance. A failure wastes as many bytes as there is room, so this waits until the disk is tight.
 func (s *Strategies) nextAttempt(d *division, g group) *Task {
-	c, live := g.inventory.Crowding, setOf(g.inventory.All)
+	c, live := &g.inventory.Crowding, setOf(g.inventory.All)
 	maps.DeleteFunc(s.tried, func(id string, _ attempt) bool { return !live[id] })
 	tables := sliceutil.Filter(g.inventory.free(), func(t *Table) bool {
 		return s.oversized(c, t) && !c.stays(t) && !c.canCut(s.cutAlone(d, g, t), c.LaterRoom)
@@ -128,7 +128,8 @@ func (s *Strategies) nextAttempt(d *division, g group) *Task {
 	for _, t := range tables {
 		last, tried := s.tried[t.ID]
 		fits := t.onDisk() <= c.LaterRoom
-		if !fits && c.Stage < Tight || c.LaterRoom <= 0 || tried && c.LaterRoom <= last.room+last.room/growthPart && (last.full || !c.Full) {
+		improved := c.LaterRoom > last.room+last.room/growthPart || c.Full && !last.full // a full disk lends the space below its threshold
+		if !fits && c.Stage < Tight || c.LaterRoom <= 0 || tried && !improved {
 			continue
 		}
 		s.tried[t.ID] = attempt{max(c.LaterRoom, last.room), c.Full || last.full}

@@ -14,6 +14,9 @@ import (
 // the outputs would otherwise be below 1/crumbPart of Options.LeastStripe, because each SSTable takes several blocks of the disk.
 const spanningPart, crumbPart = 64, 16
 
+// Two stripes are joined if they hold 1/joinedPart of Crowding.Piece or less together.
+const joinedPart = 32
+
 // division is the division of one table into stripes. A nil division stands for a table that is not divided.
 type division struct {
 	// borders holds the last token of each stripe except the last stripe, in order.
@@ -25,8 +28,8 @@ type division struct {
 // divide returns the division of a table, or nil if it needs none. Besides the borders that the stage asks for, it has those at which the
 // SSTables end already, so that no strategy merges the pieces of a cut again.
 func divide(v *Inventory, o *options) *division {
-	c := v.Crowding
-	if c == nil {
+	c := &v.Crowding
+	if c.Stage == Roomy {
 		return nil
 	}
 	borders := halve(nil, v.All, 0, 1<<63, func(r *tokenRange) bool { return c.needsBorder(r) || c.hasBorder(r, o) })
@@ -70,7 +73,7 @@ func (c *Crowding) hasBorder(r *tokenRange, o *options) bool {
 		return false
 	}
 	bytes, apart := r.bytes(nil), r.bytes(func(t *Table) bool { return r.holds(t) && !r.crossedBy(t) })
-	return bytes > c.Piece*piecePart/leastStripePart && apart > min(bytes, c.Piece)/2
+	return bytes > c.Piece/joinedPart && apart > min(bytes, c.Piece)/2
 }
 
 // tokenRange is a range of token prefixes, including both ends, with the SSTables that have tokens in it.
@@ -151,8 +154,8 @@ func (d *division) shape(t *Task) *Task {
 // shaper returns a function that gives the division for a task which merges as much as it can, as an operator's command does. On a Capped
 // disk such a task joins the stripes that exist, and cuts only what would be cut right afterwards.
 func shaper(v *Inventory, o *options) func(*Task) *division {
-	c := v.Crowding
-	if c == nil || c.Stage > Capped {
+	c := &v.Crowding
+	if c.Stage != Capped {
 		d := divide(v, o)
 		return func(*Task) *division { return d }
 	}
@@ -160,6 +163,7 @@ func shaper(v *Inventory, o *options) func(*Task) *division {
 		if onDisk(t.Inputs) <= c.Largest || t.Sliced && t.MaxSize > 0 && t.MaxSize <= c.Piece {
 			return nil
 		}
-		return piecesOf(t.Inputs, c.Largest)
+		// A piece just below Largest would be cut again after a few more writes, or once its index has got its graphs.
+		return piecesOf(t.Inputs, max(c.Piece, c.Largest*5/6))
 	}
 }

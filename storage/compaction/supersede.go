@@ -29,17 +29,17 @@ func (r *Refill) Read(ctx context.Context, bytes int64) error {
 func (r *Refill) Need(bytes int64) error {
 	room, err := r.m.room(r.job.store)
 	if err == nil && bytes > room {
-		err = fmt.Errorf("%w of the index %s: about %d bytes are missing", ErrSpace, r.job.store.Schema().Name, bytes-room)
+		err = fmt.Errorf("%w of %s: about %d bytes are missing", ErrSpace, r.job.store.Schema().Name, bytes-room)
 	}
 	return err
 }
 
 // Supersede removes all present SSTables of a store, once the callback has durably written all that is still needed of them into new
-// SSTables. That is how a classic index is rebuilt. The old SSTables are claimed meanwhile, so that no compaction carries their content into
-// a new one. After an error they all stay.
+// SSTables. That is how a classic index or a view is rebuilt. The old SSTables are claimed meanwhile, so that no compaction carries their
+// content into a new one. After an error they all stay.
 //
-// The work is a job of the kind IndexBuild. It takes no task slot, because the new SSTables must be compacted meanwhile. Calls for the same
-// store run one after another.
+// The work is a job of the kind IndexBuild or ViewBuild. It takes no task slot, because the new SSTables must be compacted meanwhile. Calls
+// for the same store run one after another.
 func (m *Manager) Supersede(ctx context.Context, table schema.UUID, refill func(context.Context, *Refill) error) error {
 	st, err := m.beginSuperseding(ctx, table)
 	if err != nil {
@@ -51,9 +51,13 @@ func (m *Manager) Supersede(ctx context.Context, table schema.UUID, refill func(
 		st.superseding = false
 		m.changed.Broadcast()
 	}()
+	kind := IndexBuild
+	if st.Schema().View != nil {
+		kind = ViewBuild
+	}
 	for {
 		tasks, jobs, err := m.claimPlan(table, true, func(v *Inventory, _ *Strategies) []*Task {
-			return []*Task{{Kind: IndexBuild, Inputs: v.Tables, refill: refill}}
+			return []*Task{{Kind: kind, Inputs: v.Tables, refill: refill}}
 		})
 		if err != nil {
 			return err

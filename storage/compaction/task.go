@@ -31,6 +31,7 @@ const (
 	Relevel
 	Anticompaction
 	IndexBuild // the work of storage.Indexer
+	ViewBuild  // the work of Engine.ReplaceView
 )
 
 // kindNames holds two strings for each Kind: the name that nodetool stop accepts, and the text that nodetool compactionstats shows.
@@ -40,6 +41,7 @@ var kindNames = [...][2]string{
 	GarbageCollect: {"GARBAGE_COLLECT", "Remove deleted data"}, Cleanup: {"CLEANUP", "Cleanup"}, Scrub: {"SCRUB", "Scrub"},
 	Upgrade: {"UPGRADE_SSTABLES", "Upgrade sstables"}, Verify: {"VERIFY", "Verify"}, Relevel: {"RELEVEL", "Relevel"},
 	Anticompaction: {"ANTICOMPACTION", "Anticompaction after repair"}, IndexBuild: {"INDEX_BUILD", "Secondary index build"},
+	ViewBuild: {"VIEW_BUILD", "View build"},
 }
 
 // String returns the text shown by compactionstats and compactionhistory.
@@ -194,8 +196,8 @@ type Inventory struct {
 	FlushBytes int64
 	// Bootstrapping is true while the node is still receiving the data of its token ranges.
 	Bootstrapping bool
-	// Crowding is nil if the disk is Roomy.
-	Crowding *Crowding
+	// Crowding describes the disk.
+	Crowding Crowding
 	Rand     *rand.Rand
 }
 

@@ -322,7 +322,7 @@ func (s *unified) Major(v *Inventory, _ bool) []*Task {
 		}
 		group = nil
 	}
-	joins := v.Crowding != nil && v.Crowding.Stage == Capped
+	joins := v.Crowding.Stage == Capped
 	for _, set := range overlapSets(v.free()) {
 		if !joins && !has.meets(set) {
 			flush()

@@ -68,7 +68,7 @@ func (m *Manager) Usage(ctx context.Context) (u Usage) {
 	}
 	if room, err := m.room(largest); err == nil {
 		u.Room = room + m.disk.unfinished.Load()
-		u.Oversized = crowding != nil && crowding.large(u.Largest.Bytes) && u.Largest.Bytes > u.Room
+		u.Oversized = crowding.Stage > Roomy && crowding.large(u.Largest.Bytes) && u.Largest.Bytes > u.Room
 	}
 	samples, dead := 0, 0.0
 	for i := 1; i <= usageSamples && ctx.Err() == nil; i++ {

@@ -25,6 +25,7 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 	files := make([]*File, 0, len(added))
 	defer func() {
 		for _, f := range files {
+			ts.transient.files.Delete(f)
 			f.unref()
 		}
 	}()
@@ -36,6 +37,7 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 			return err
 		}
 		files, enlisted = append(files, f), st.Enlist(enlisted, a)
+		ts.transient.files.Store(f, nil)
 		ts.opts.Opened(f, graphs)
 	}
 	if len(removed) > 0 && len(files) > 0 {

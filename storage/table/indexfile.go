@@ -91,9 +91,11 @@ func (f *File) ReplaceIndexes(write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
+	to := &transientWriter{to: io.NewOffsetWriter(out, 0), space: &f.store.set.transient}
+	defer to.forget()
 	// Sync the index file, because the node does not verify the whole file when it starts. If a power cut left the file half-written, only
 	// a later search would notice.
-	if err = write(io.NewOffsetWriter(out, 0)); err == nil {
+	if err = write(to); err == nil {
 		err = out.Sync()
 	}
 	if err = errors.Join(err, out.Close()); err == nil {

@@ -36,6 +36,7 @@ func (o *obsoleteFiles) add(f *File) {
 		o.wake()
 	}
 	f.drop.Store(&drop)
+	f.store.set.transient.files.Store(f, nil)
 	f.unref()
 }
 
@@ -104,6 +105,7 @@ func (o *obsoleteFiles) deleteIn(dir string, files []*File) error {
 	}
 	for _, f := range files {
 		o.manifest.Forget(f.store.ID, f.Descriptor())
+		f.store.set.transient.files.Delete(f)
 	}
 	if st := files[len(files)-1].store; st.gone.Load() {
 		if st.OfIndex {

@@ -93,6 +93,8 @@ type Set struct {
 	busy     busyStores
 	flushes  flushQueue
 	obsolete obsoleteFiles
+	// transient has the files that TransientBytes counts.
+	transient transientSpace
 	// gate is the lock that keeps writes from overlapping with three operations: changing the set of tables or indexes, truncating, and
 	// freezing a memtable. These operations lock the gate exclusively. Each write takes a shared lock before it appends to the commit log,
 	// and keeps the lock until its data are in the memtable. While a write holds the lock, it waits for the disk only if the log's buffer
