@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -90,6 +91,18 @@ func (l *Log) First() (seq uint64, found bool, err error) {
 	}
 	seq, _, err = l.header(ids[0])
 	return seq, true, err
+}
+
+// Newest returns the path of the newest segment that has a header, and the time at which it was begun. It returns "" if it finds none.
+func (l *Log) Newest() (name string, begun time.Time) {
+	ids, _ := l.segments() // a replay reports what cannot be read
+	for _, id := range slices.Backward(ids) {
+		b, _ := l.begin(id)
+		if _, ok := parseSegmentHeader(b, id); ok {
+			return path.Join(l.dir, segmentName(id)), time.UnixMicro(int64(binary.LittleEndian.Uint64(b[32:])))
+		}
+	}
+	return "", begun
 }
 
 // CheckBeginning returns an error if records are missing before the oldest segment. ReplayInto would return the same error, but

@@ -57,5 +57,5 @@ func (p *pair) wroteLinkedLog() bool {
 			return false
 		}
 	}
-	return wasKilled(p.FS, p.Data) || !offline.OutrunsManifest(p.FS, p.Data, p.linked)
+	return wasKilled(p.FS, p.Data) && !p.outlivesCopy(p.linked) || !offline.OutrunsManifest(p.FS, p.Data, p.linked)
 }

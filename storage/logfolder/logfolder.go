@@ -78,7 +78,7 @@ func Find(fsys vfs.FS, data string) string { return Folders{FS: fsys, Data: data
 // IsForeign reports whether a folder holds a log that the given data folder has not written.
 func IsForeign(fsys vfs.FS, data, log string) bool {
 	p := Folders{FS: fsys, Data: data, Log: log}.open()
-	return p.isBlank() || p.isForeign()
+	return p.isBlank() || p.isForeign() || p.outlivesCopy(p.Log)
 }
 
 // pair is what a start knows of its two folders.
@@ -131,6 +131,10 @@ func (p *pair) source() (from string, err error) {
 		return "", fmt.Errorf("%s is the commit log of %s, which is running or was killed. Nothing was changed. If you have moved that folder to %s, "+
 			"rename the old one. To serve a copy beside it, give the copy a log of its own:\n  HELENUS_COMMITLOG_DIRECTORY=%s", p.Log, owner, p.Data, p.inside())
 	}
+	if p.outlivesCopy(p.Log) && !p.Restoring {
+		return "", fmt.Errorf("%s is a copy, and %s is the commit log of its original. Nothing was changed. %s. Otherwise %s",
+			p.Data, p.Log, replayAdvice, p.setAsideAdvice())
+	}
 	if p.isForeign() && !p.Restoring {
 		return "", fmt.Errorf("%s holds a commit log that the last start of %s has not written. One of them may be a copy, or a volume may be "+
 			"missing. Nothing was changed. If another data folder needs that log, give this one a commitlog_directory of its own. Otherwise %s",
@@ -151,6 +155,8 @@ func (p *pair) refuseMissing() error {
 	was := "It is not in " + p.Log
 	if p.place.found() {
 		was = "It was in " + p.place.value.Dir
+	} else if p.linked != "" && p.outlivesCopy(p.linked) {
+		was = "The folder is a copy, and " + p.linked + " is the log of its original. " + replayAdvice
 	} else if p.linked != "" {
 		was = "It was in " + p.linked + ", which is missing or empty, or to which another data folder links too"
 	}
