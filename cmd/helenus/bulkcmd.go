@@ -19,24 +19,38 @@ import (
 )
 
 const (
-	// exitRejected says that helenus load has stored all rows except for some that it has rejected.
+	// exitRejected says that a command has handled all rows except for some that it has listed, or that helenus diff has found differences.
 	exitRejected = 3
 	// bulkBuffers is the memory for the rows on their way, and bulkHeap is the size at which garbage is collected. Both are in bytes.
 	bulkBuffers, bulkHeap = 64 << 20, 96 << 20
 	maxBulkConnections    = 64
 )
 
-// bulkFlags are the flags that helenus load and helenus unload share.
+// bulkFlags are the flags that the commands for many rows share.
 type bulkFlags struct {
 	cqlFlags
 	connections int
 	format      rowfile.Format
 }
 
-func (b *bulkFlags) add(cmd *cobra.Command) {
+// addServer adds the flags that do not concern a file's format.
+func (b *bulkFlags) addServer(cmd *cobra.Command) {
 	b.cqlFlags.add(cmd)
+	cmd.Flags().IntVar(&b.connections, "connections", 4, "connections that work in parallel")
+}
+
+// gentleRate is the default of --rate for a table that is in use. A node with two cores then answers its other clients as fast as ever.
+const gentleRate = 10_000
+
+// addGentle is addServer for a command that works beside an application.
+func (b *bulkFlags) addGentle(cmd *cobra.Command) {
+	b.addServer(cmd)
+	b.rate, cmd.Flag("rate").DefValue = gentleRate, fmt.Sprint(gentleRate)
+}
+
+func (b *bulkFlags) add(cmd *cobra.Command) {
+	b.addServer(cmd)
 	f := cmd.Flags()
-	f.IntVar(&b.connections, "connections", 4, "connections that work in parallel")
 	f.StringVar(&b.format.Name, "format", "", "parquet, jsonl or csv (default: by the file)")
 	f.StringVar(&b.format.Delimiter, "delimiter", "", `what separates the fields of CSV; \t is a tab (default: a comma, or what the header has)`)
 	f.StringVar(&b.format.Null, "null", "", "the unquoted field that means null in CSV (default: an empty one)")
@@ -53,10 +67,7 @@ func (b *bulkFlags) run(cmd *cobra.Command, amount func(int64) string, work func
 	}
 	s := bulk.Server{Level: b.consistency, Jobs: b.connections, Rate: b.rate, Memory: min(cgroup.ClientBuffers(), bulkBuffers)}
 	b.client.Driver, b.client.Timeout = cmd.CommandPath(), 10*time.Second
-	for _, node := range b.nodes {
-		host, port, _ := net.SplitHostPort(node)
-		s.Targets = append(s.Targets, remote.Target{Host: host, Port: port, Client: b.client, RequestTimeout: time.Minute})
-	}
+	s.Targets = b.targets()
 	s.Bar = progressbar.New(cmd.ErrOrStderr(), amount)
 	defer s.Bar.Close()
 	defer paceCollector(bulkHeap)()
@@ -64,6 +75,16 @@ func (b *bulkFlags) run(cmd *cobra.Command, amount func(int64) string, work func
 	defer stop()
 	return adviseTLS(work(ctx, s))
 }
+
+func (c *cqlFlags) targets() (all []remote.Target) {
+	for _, node := range c.nodes {
+		host, port, _ := net.SplitHostPort(node)
+		all = append(all, remote.Target{Host: host, Port: port, Client: c.client, RequestTimeout: time.Minute})
+	}
+	return all
+}
+
+func countRanges(n int64) string { return fmt.Sprint(n, " ranges") }
 
 // parseSize reads the value of a flag that is a size.
 func parseSize(cmd *cobra.Command, flag string, most uint64) (int64, error) {

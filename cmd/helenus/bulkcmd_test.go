@@ -1,10 +1,13 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 func TestLoadAndUnloadThroughPipes(t *testing.T) {
@@ -32,6 +35,38 @@ func TestLoadAndUnloadThroughPipes(t *testing.T) {
 		"ks.t a.csv --keep-formulas --escape-formulas", "ks.t a.parquet --decimal-strings --decimal-scale 2"} {
 		if code, _, errs := call(t, strings.Fields("unload -d "+o.addr+" "+args)...); code != exitUsage {
 			t.Errorf("%s: exit code %d, %s", args, code, errs)
+		}
+	}
+}
+
+func TestExitCodesOfManyRows(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	o, dir := operate(t, t.TempDir()), t.TempDir()
+	in := filepath.Join(dir, "in.csv")
+	must(t, os.WriteFile(in, []byte("k,v\n1,10\n2,\n"), 0o600))
+	for _, table := range []string{"ks.t", "ks.u"} {
+		succeed(t, "load", "-d", o.addr, table, in, "--create", "--key", "k")
+	}
+	for _, step := range []struct {
+		args string
+		code int
+	}{
+		{"diff ks.t ks.u --to-nodes " + o.addr, 0},
+		{"update ks.u FILE --set v=k --margin 0s --dry-run", 0},
+		{"update ks.u FILE --set v=k --margin 0s", 0},
+		{"update ks.u FILE --set v=k --margin 0s", 1},
+		{"diff ks.t ks.u", exitRejected},
+		{"revert ks.u FILE", 0},
+		{"diff ks.t ks.u", 0},
+		{"copy ks.t ks.u --rejects FILE.copy", exitRejected},
+		{"delete ks.u FILE.2", exitUsage},
+		{"update ks.u FILE.2 --set v=1 --where=", exitUsage},
+		{"diff ks.t ks.u --between 2027-01-04,2027-01-05", exitUsage},
+	} {
+		args := sliceutil.Map(strings.Fields(step.args), func(a string) string { return strings.Replace(a, "FILE", filepath.Join(dir, "f"), 1) })
+		if code, _, errs := call(t, append(args, "-d", o.addr)...); code != step.code {
+			t.Errorf("%s: exit code %d, %s", step.args, code, errs)
 		}
 	}
 }

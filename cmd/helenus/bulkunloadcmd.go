@@ -41,8 +41,7 @@ func unloadCommand() *cobra.Command {
 	f.String("file-size", "256MiB", "size of the files in a folder")
 	f.BoolVar(&u.Overwrite, "overwrite", false, "replace the files of an earlier unload, finished or not")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ranges := func(n int64) string { return fmt.Sprint(n, " ranges") }
-		return b.run(cmd, ranges, func(ctx context.Context, s bulk.Server) error {
+		return b.run(cmd, countRanges, func(ctx context.Context, s bulk.Server) error {
 			u.Server, u.Format, u.Path = s, b.format, append(args, "-")[1]
 			if err := cmp.Or(chooseRows(&u, args[0]), chooseFiles(cmd, &u)); err != nil {
 				return usageError{err, cmd}

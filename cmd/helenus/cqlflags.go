@@ -38,6 +38,15 @@ func (c *cqlFlags) add(cmd *cobra.Command) {
 	f.IntVar(&c.rate, "rate", 0, "rows per second; 0 is no limit")
 }
 
+// addPorts gives each node without a port that of --port.
+func (c *cqlFlags) addPorts() {
+	for i, host := range c.nodes {
+		if _, _, err := net.SplitHostPort(host); err != nil {
+			c.nodes[i] = net.JoinHostPort(strings.Trim(host, "[]"), strconv.Itoa(c.port))
+		}
+	}
+}
+
 // read checks the flags, and reads the password and the certificates. The tool wants the given number of connections, and allows "most".
 func (c *cqlFlags) read(cmd *cobra.Command, connections, most int) (err error) {
 	var ok bool
@@ -47,11 +56,7 @@ func (c *cqlFlags) read(cmd *cobra.Command, connections, most int) (err error) {
 	if len(c.nodes) == 0 || connections < 1 || connections > most || c.rate < 0 {
 		return usageError{fmt.Errorf("expected a node, 1 to %d connections, and a rate from 0", most), cmd}
 	}
-	for i, host := range c.nodes {
-		if _, _, err := net.SplitHostPort(host); err != nil {
-			c.nodes[i] = net.JoinHostPort(strings.Trim(host, "[]"), strconv.Itoa(c.port))
-		}
-	}
+	c.addPorts()
 	c.client.Password = cmp.Or(c.client.Password, os.Getenv("HELENUS_PASSWORD"))
 	c.client.TLS, err = c.tls.config(cmd)
 	return err

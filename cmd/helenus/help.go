@@ -12,7 +12,8 @@ import (
 // verbGroups are the headings of --help, with their verbs in order.
 var verbGroups = []struct{ title, verbs string }{
 	{"Run a node", "start demo test-server cassandra ccm-home"},
-	{"Work with a running cluster", "cqlsh nodetool backup restore unload load feed bench shrink diagnose"},
+	{"Work with a running cluster", "cqlsh nodetool backup restore feed bench shrink diagnose"},
+	{"Work on many rows", "unload load update delete copy diff revert"},
 	{"Come from Cassandra", "import migrate schema"},
 	{"Tools", "sstable fql metadata tokens hash-password keygen decrypt"},
 	{"About this program", "settings version help"},
@@ -28,6 +29,11 @@ var examples = map[string][]string{
 	"restore":       {"restore /mnt/backups --name monday --keyspace shop", "restore /mnt/backups --table shop.orders --as shop.orders_monday"},
 	"unload":        {"unload shop.orders orders.parquet", "unload 'SELECT id, total FROM shop.orders' --format jsonl"},
 	"load":          {"load shop.orders orders.csv.gz", "load shop.trips trips.parquet --create --key id"},
+	"update":        {`update shop.orders eur.jsonl --set "currency = 'EUR'" --where 'currency IS NULL'`},
+	"delete":        {`delete shop.orders gone.jsonl --where "status = 'void'" --dry-run`},
+	"copy":          {"copy shop.orders shop.by_day --set 'day = to_date(at)'"},
+	"diff":          {"diff shop.orders_old shop.orders wrong.jsonl --columns note"},
+	"revert":        {"revert shop.orders wrong.jsonl"},
 	"feed":          {"feed tail orders", "feed tail orders --until-now"},
 	"diagnose":      {"diagnose", "diagnose report.zip --host 10.0.0.1 --admin-token-file token"},
 	"shrink":        {"shrink 'db-%d.db-nodes.shop.svc.cluster.local' --keep 3 --admin-token-file token"},

@@ -48,6 +48,7 @@ func run(args []string) int {
 		root.AddCommand(demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
 		root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
 		root.AddCommand(keygenCommand(), decryptCommand(), feedCommand(), diagnoseCommand(), schemaCommand(), unloadCommand(), bulkLoadCommand())
+		root.AddCommand(updateCommand(), deleteCommand(), copyCommand(), diffCommand(), revertCommand())
 	}
 	arrange(root)
 	if len(args) > 0 {

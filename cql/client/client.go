@@ -163,7 +163,12 @@ func (c *Conn) Send(r Request) (Result, error) {
 
 // SendAll sends up to 32,768 requests without waiting between them. It calls the callback "answered" for each response, in the order in
 // which the server responds. The callback gets the request's index, and the server's error or nil.
-func (c *Conn) SendAll(requests []Request, answered func(i int, refusal error)) (err error) {
+func (c *Conn) SendAll(requests []Request, answered func(i int, refusal error)) error {
+	return c.AskAll(requests, func(i int, _ Result, refusal error) { answered(i, refusal) })
+}
+
+// AskAll is SendAll for a caller that needs the results.
+func (c *Conn) AskAll(requests []Request, answered func(i int, res Result, refusal error)) (err error) {
 	for i, r := range requests {
 		c.queue(r, int16(i))
 	}
@@ -191,12 +196,12 @@ func (c *Conn) SendAll(requests []Request, answered func(i int, refusal error)) 
 		if e.Stream < 0 || int(e.Stream) >= len(done) || done[e.Stream] {
 			return fmt.Errorf("%s answers a request that was not made", c.net.RemoteAddr())
 		}
-		_, err = decode(e)
+		res, err := decode(e)
 		if _, refused := errors.AsType[*cql.Error](err); err != nil && !refused {
 			return err
 		}
 		done[e.Stream] = true
-		answered(int(e.Stream), err)
+		answered(int(e.Stream), res, err)
 	}
 	return nil
 }

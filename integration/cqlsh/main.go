@@ -25,6 +25,7 @@ var (
 	cassandra = flag.String("cassandra", "", "host:port of a Cassandra")
 	copyRows  = flag.Int("copy", 0, "measure COPY of so many rows")
 	bulkRows  = flag.Int("bulk", 0, "measure helenus load and unload of so many rows")
+	manyRows  = flag.Int("many", 0, "measure helenus update, delete, copy, diff and revert on so many rows")
 	fields    = flag.Int("fields", 0, "load so many generated fields with both shells")
 	seed      = flag.Uint64("seed", sampleSeed, "the seed of the fields")
 )
@@ -40,6 +41,8 @@ func main() {
 			err = withRows(*copyRows, func(dir string, node *start.Node) error { return measureCopy(ours, theirs, *copyRows, dir, node) })
 		case *bulkRows > 0:
 			err = measureBulk(ours, theirs, *bulkRows)
+		case *manyRows > 0:
+			err = measureManyRows(ours, *manyRows)
 		case *fields > 0:
 			err = compareFields(ours, theirs, *fields, *seed)
 		default:

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# make cqlsh: installs the real cqlsh and compares helenus cqlsh with it. With -copy ROWS, -bulk ROWS or -fields N it needs no Cassandra.
+# make cqlsh: installs the real cqlsh and compares helenus cqlsh with it. With -copy ROWS, -bulk ROWS, -many ROWS or -fields N it needs no Cassandra.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 venv=$PWD/../.cache/cqlsh

@@ -1,5 +1,5 @@
-// Package bulk is helenus load and helenus unload, which move rows between files and any CQL server. DESIGN.md explains how an interrupted
-// run continues.
+// Package bulk is helenus load and helenus unload, which move rows between files and any CQL server, and the commands that are made of them:
+// update, delete, copy, diff and revert. DESIGN.md explains how an interrupted run continues.
 package bulk
 
 import (

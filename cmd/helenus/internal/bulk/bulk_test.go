@@ -27,6 +27,8 @@ type bed struct {
 	conn *client.Conn
 	dir  string
 	said site.Log
+	// user logs in with its name as its password, unless it is "".
+	user string
 }
 
 func newBed(t *testing.T, nodes int) *bed { return newBedWith(t, nodes, "") }
@@ -54,7 +56,7 @@ func (b *bed) server() Server {
 	s := Server{Level: cql.Quorum, Jobs: 3, Memory: 4 << 20, Bar: progressbar.New(&b.said, progressbar.Count)}
 	for _, n := range b.Nodes {
 		host, port, _ := net.SplitHostPort(n.Address().String())
-		s.Targets = append(s.Targets, remote.Target{Host: host, Port: port, RequestTimeout: time.Minute})
+		s.Targets = append(s.Targets, remote.Target{Host: host, Port: port, Client: client.Options{User: b.user, Password: b.user}, RequestTimeout: time.Minute})
 	}
 	return s
 }

@@ -77,12 +77,21 @@ func openLedger(l *Load, job string, continuable bool) (*ledger, error) {
 		if g.tooManyRejects() {
 			*s = loadState{Counts: Counts{Loaded: s.CleanRows}, Place: s.CleanPlace, CleanPlace: s.CleanPlace, CleanRows: s.CleanRows}
 		}
-		l.printf("Continuing after %d rows. If the table was emptied meanwhile, give --restart", s.Loaded+s.Rejected)
-		if s.Rejected > 0 {
-			l.printf("%d of these rows were rejected, and only --restart tries them again", s.Rejected)
-		}
+		g.announce()
 	}
 	return g, g.clearRejects()
+}
+
+func (g *ledger) announce() {
+	l, s := g.load, &g.state
+	if l.replay != nil {
+		l.printf("Continuing after %d changes", s.Loaded+s.Rejected)
+		return
+	}
+	l.printf("Continuing after %d rows. If the table was emptied meanwhile, give --restart", s.Loaded+s.Rejected)
+	if s.Rejected > 0 {
+		l.printf("%d of these rows were rejected, and only --restart tries them again", s.Rejected)
+	}
 }
 
 func (g *ledger) tooManyRejects() bool {
@@ -165,6 +174,9 @@ func (g *ledger) close(failure error) (Counts, error) {
 	// If no row was stored, the next run must try the rejected ones again, because the user may have corrected the table.
 	if failure == nil || g.state.Loaded == 0 {
 		os.Remove(g.progressFile)
+	} else if g.load.replay != nil {
+		g.save()
+		failure = fmt.Errorf("%w\nThe command has stopped after %d changes. The same command continues it", failure, g.state.Loaded)
 	} else if g.save(); g.progressFile != "" {
 		failure = fmt.Errorf("%w\nThe load has stopped after %d rows. With the same files, the same command continues it", failure, g.state.Loaded)
 	} else {

@@ -8,7 +8,6 @@ import (
 	"io"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -45,6 +44,8 @@ type Load struct {
 	// RoundKeys lets a value of the primary key lose the digits that its type cannot store. Round lets any other whole number do so.
 	RoundKeys, Round bool
 
+	// replay is nil unless the file is a change file.
+	replay *replay
 	warned *sync.Map // the warnings that the current run has printed
 }
 
@@ -86,8 +87,6 @@ type loading struct {
 	memory          *semaphore.Weighted
 	limit           *throttle.Limiter
 	clock           remote.Clock
-	// accepted counts the writes that the server has accepted from all jobs.
-	accepted atomic.Int64
 	// first is the first input if it is open already, or else nil.
 	first *openInput
 	// keys is nil unless this command has created the table. Only the goroutine that reads the files uses it.
@@ -111,7 +110,7 @@ func (l *Load) Run(ctx context.Context) (Counts, error) {
 	r.limit = throttle.Average(int64(l.Rate), time.Now())
 	start := r.ledger.state.Place
 	for i := range l.Jobs {
-		jobs.Go(func() error { return r.newJob(i).run(running, r.todo) })
+		jobs.Go(func() error { return r.table.newJob(i).run(running, r.todo) })
 	}
 	jobs.Go(func() error { return r.settle(running) })
 	unread := r.readAll(running, start)
@@ -123,6 +122,9 @@ func (l *Load) Run(ctx context.Context) (Counts, error) {
 	}
 	if err != nil {
 		err = cmp.Or(context.Cause(ctx), err)
+	}
+	if l.replay != nil {
+		err = l.replay.end(r.ledger, err)
 	}
 	// Wait until the clock has passed the timestamps that were used, so that the next write of any client wins.
 	_ = backoff.Sleep(ctx, r.clock.Ahead())
@@ -156,11 +158,14 @@ func (r *loading) plan(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if t := r.table; t.guessed {
+	if t := r.table; t.guessed && r.replay == nil {
 		r.keys = newKeyWatch(sliceutil.Map(t.columns[:t.row.keys], func(c column) string { return c.Name }))
 	}
 	job := fingerprint(r.Targets[0].Address(), id, r.inputs, r.Read, r.Style, r.DeleteNulls, r.Rejects)
 	r.ledger, err = openLedger(r.Load, job, !slices.ContainsFunc(r.inputs, func(in input) bool { return in.isPipe }))
+	if err == nil && r.replay != nil {
+		err = r.replay.applied.read(r.ledger.state.Place.Rows)
+	}
 	return err
 }
 
@@ -191,7 +196,7 @@ func (r *loading) readAll(ctx context.Context, at place) (err error) {
 
 // readFile passes on the rows of one file, and returns io.EOF at its end. The earlier files have the size "before".
 func (r *loading) readFile(ctx context.Context, in *openInput, at place, before int64) (err error) {
-	if in.Names != nil {
+	if in.Names != nil && r.replay == nil {
 		if _, err := r.table.match(in.Names, &in.input); err != nil {
 			return err
 		}
@@ -259,7 +264,11 @@ func (r *loading) settle(ctx context.Context) error {
 		}
 		c.records = nil
 		r.memory.Release(c.memory)
-		r.Bar.Set(c.position, total)
+		if r.replay == nil {
+			r.Bar.Set(c.position, total)
+		} else { // the bar counts the ranges of a scan
+			r.Bar.Set(c.position*tokenRanges/max(total, 1), tokenRanges)
+		}
 	}
 	return nil
 }

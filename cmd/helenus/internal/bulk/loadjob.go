@@ -3,6 +3,7 @@ package bulk
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"hash/maphash"
 	"slices"
@@ -28,8 +29,10 @@ type loadJob struct {
 	matched []int
 	// warnings holds the converter's last warning for each column.
 	warnings []string
-	// statements holds the statements for single elements, by their text.
+	// statements holds the statements that the table does not have, by their text.
 	statements map[string]*tableio.Statement
+	// changes is nil unless the load replays a change file.
+	changes *changeReader
 
 	// cells holds the current row, with one element for each column. current holds what all writes of that row share.
 	cells   []cell
@@ -49,18 +52,59 @@ type cell struct {
 	times, ttls []int64
 }
 
-func (r *loading) newJob(number int) *loadJob {
-	return &loadJob{
-		table: r.table, out: tableio.Writer{Link: r.link(number), BatchRows: batchRows, Accepted: &r.accepted},
-		converter: valuetext.NewConverter(r.Style, r.Read.Limit), warnings: make([]string, len(r.table.columns)),
-		cells: make([]cell, len(r.table.columns)), statements: map[string]*tableio.Statement{},
+func (t *table) newJob(number int) *loadJob {
+	l := t.load
+	j := &loadJob{
+		table: t, out: tableio.Writer{Link: l.link(number), BatchRows: batchRows, Accepted: &t.accepted},
+		converter: valuetext.NewConverter(l.Style, l.Read.Limit), warnings: make([]string, len(t.columns)),
+		cells: make([]cell, len(t.columns)), statements: map[string]*tableio.Statement{},
 	}
+	if l.replay != nil {
+		j.changes = newChangeReader(t, j.converter)
+	}
+	return j
+}
+
+func (j *loadJob) statement(text string) *tableio.Statement {
+	if j.statements[text] == nil {
+		j.statements[text] = &tableio.Statement{Text: text}
+	}
+	return j.statements[text]
+}
+
+// reset begins a new series of writes.
+func (j *loadJob) reset() {
+	j.writes, j.values, j.bytes, j.names = j.writes[:0], j.values[:0], slices.Grow(j.bytes[:0], 1), nil
+}
+
+// verdicts tells the errors that reject a row from those that end the run.
+type verdicts struct{ failure error }
+
+func (v *verdicts) judge(rec *rowfile.Record, err error) {
+	if _, skipped := errors.AsType[skipError](err); skipped || remote.Refused(err, cql.CodeInvalid) {
+		rec.Problem = err
+	} else {
+		v.failure = cmp.Or(v.failure, err)
+	}
+}
+
+// send sends writes for the records of a chunk, and judges the answers.
+func (v *verdicts) send(ctx context.Context, j *loadJob, writes []tableio.Write, c *chunk) {
+	j.out.Send(ctx, writes, c.timestamp, func(writes []tableio.Write, err error, _ int) {
+		for i := 0; i < len(writes) && err != nil; i++ {
+			v.judge(&c.records[writes[i].Index], err)
+		}
+	})
 }
 
 func (j *loadJob) run(ctx context.Context, chunks <-chan *chunk) error {
 	defer j.out.Close()
+	write := j.write
+	if j.changes != nil {
+		write = j.applyChunk
+	}
 	for c := range chunks {
-		if err := j.write(ctx, c); err != nil {
+		if err := write(ctx, c); err != nil {
 			return err
 		}
 		if c.memory > int64(2*j.load.Memory/(j.load.Jobs+1)) || c.memory == int64(j.load.Memory) { // each job would come to hold a large row
@@ -74,17 +118,11 @@ func (j *loadJob) run(ctx context.Context, chunks <-chan *chunk) error {
 }
 
 // write stores the rows of a chunk, or sets their Problem. An error that is not the fault of a row ends the load, which can be continued.
-func (j *loadJob) write(ctx context.Context, c *chunk) (failure error) {
-	judge := func(rec *rowfile.Record, err error) {
-		if remote.Refused(err, cql.CodeInvalid) {
-			rec.Problem = err
-		} else {
-			failure = cmp.Or(failure, err)
-		}
-	}
-	j.writes, j.values, j.bytes, j.names = j.writes[:0], j.values[:0], slices.Grow(j.bytes[:0], 1), nil
+func (j *loadJob) write(ctx context.Context, c *chunk) error {
+	var v verdicts
+	j.reset()
 	j.converter.DoubtsPoint = c.from.Format.Delimiter == ";"
-	for i := 0; i < len(c.records) && failure == nil; i++ {
+	for i := 0; i < len(c.records) && v.failure == nil; i++ {
 		rec, timed := &c.records[i], false
 		if j.current.Index = i; rec.Problem == nil {
 			timed, rec.Problem = j.convert(rec, c.from)
@@ -96,22 +134,18 @@ func (j *loadJob) write(ctx context.Context, c *chunk) (failure error) {
 		switch {
 		case rec.Problem != nil:
 		case j.row.insert.Counts:
-			judge(rec, j.setCounters(ctx))
+			v.judge(rec, j.setCounters(ctx))
 		case timed:
-			judge(rec, j.addTimed(ctx, s))
+			v.judge(rec, j.addTimed(ctx, s, stamp{unknown, unknown}))
 		default:
 			j.addInsert(&s.insert, s, func(int) bool { return true })
 		}
 	}
 	j.order.send(ctx, c, j.writes, func(writes []tableio.Write) bool {
-		j.out.Send(ctx, writes, c.timestamp, func(writes []tableio.Write, err error, _ int) {
-			for i := 0; i < len(writes) && err != nil; i++ {
-				judge(&c.records[writes[i].Index], err)
-			}
-		})
-		return failure == nil
+		v.send(ctx, j, writes, c)
+		return v.failure == nil
 	})
-	return cmp.Or(ctx.Err(), failure)
+	return cmp.Or(ctx.Err(), v.failure)
 }
 
 // convert fills j.cells from a record. It reports whether the record has write times or TTLs.
@@ -194,16 +228,21 @@ func (j *loadJob) identify() (*scope, error) {
 	if !static {
 		s = &j.row
 	}
+	return s, j.hashKey(s)
+}
+
+// hashKey checks the key of the current row in a scope, and hashes it into j.current.
+func (j *loadJob) hashKey(s *scope) error {
 	j.current.Key = 0
 	for i, c := range j.cells[:s.keys] {
 		if c.value.Bytes == nil {
-			return nil, fmt.Errorf("the column %s of the primary key has no value", j.columns[i].Name)
+			return skipError{fmt.Errorf("the column %s of the primary key has no value", j.columns[i].Name)}
 		}
 		if j.current.Key = 31*j.current.Key + maphash.Bytes(j.seed, c.value.Bytes); i < j.partition.keys {
 			j.current.Partition = j.current.Key
 		}
 	}
-	return s, nil
+	return nil
 }
 
 // addInsert adds an INSERT of the key and the chosen columns of the current row. Further values follow those of the columns.

@@ -28,6 +28,17 @@ type Destination struct {
 	FileSize int64
 	// Overwrite replaces the files of an earlier run, whether that was finished or not.
 	Overwrite bool
+
+	// lacksOverwrite says that the command has no flag for Overwrite.
+	lacksOverwrite bool
+}
+
+// anew tells how to give up an interrupted run.
+func (d *Destination) anew() string {
+	if d.lacksOverwrite {
+		return "To begin anew, remove " + d.Path + ".progress"
+	}
+	return "--overwrite begins anew"
 }
 
 const (
@@ -45,8 +56,8 @@ type position struct {
 
 // segment is a part of a file with whole pages of rows.
 type segment struct {
-	content []byte
-	rows    int64
+	content     []byte
+	rows, tally int64
 	// size is the size of the rows' values, in bytes.
 	size  int
 	began time.Time
@@ -62,6 +73,7 @@ type unloadState struct {
 	Job       string     `json:"job"`
 	Positions []position `json:"positions"`
 	Rows      int64      `json:"rows"`
+	Tally     int64      `json:"tally,omitempty"`
 	File      int        `json:"file"`
 	Size      int64      `json:"size"`
 	// Segments lists the sizes of the segments in the current Parquet file.
@@ -115,7 +127,7 @@ func openOutput(d Destination, layout rowfile.Layout, job string, queries int, m
 	}
 	if o.layout.Scales = o.state.Scales; err == nil && !o.state.Complete {
 		if err = o.beginFile(); err != nil && o.state.Rows > 0 {
-			err = fmt.Errorf("%w\n--overwrite begins anew", err)
+			err = fmt.Errorf("%w\n%s", err, d.anew())
 		}
 	}
 	if err != nil {
@@ -152,7 +164,7 @@ func (o *output) claim() (err error) {
 		var earlier unloadState
 		found, err := readProgress(o.progressFile(), &earlier)
 		if err != nil || found && earlier.Job != o.state.Job {
-			return fmt.Errorf("%w\n--overwrite begins anew", cmp.Or(err, fmt.Errorf("%s has an unfinished unload of other rows or with other flags", o.Path)))
+			return fmt.Errorf("%w\n%s", cmp.Or(err, fmt.Errorf("%s has an unfinished unload of other rows or with other flags", o.Path)), o.anew())
 		}
 		if info, err := os.Stat(o.progressFile()); err == nil && earlier.Saved.IsZero() {
 			earlier.Began, earlier.Saved = info.ModTime(), info.ModTime()
@@ -242,6 +254,7 @@ func (o *output) add(s segment) error {
 		o.broken = o.append(s.content)
 	}
 	o.state.Rows += s.rows
+	o.state.Tally += s.tally
 	for query, p := range s.reached {
 		o.state.Positions[query] = p
 	}

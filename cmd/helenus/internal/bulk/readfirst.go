@@ -4,11 +4,9 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
-	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
 )
@@ -18,7 +16,7 @@ import (
 
 // stored reads one column of the current row.
 func (j *loadJob) stored(ctx context.Context, of *column) ([]byte, error) {
-	if !slices.Contains([]cql.Consistency{cql.LocalQuorum, cql.Quorum, cql.EachQuorum, cql.All}, j.load.Level) {
+	if !isQuorum(j.load.Level) {
 		return nil, fmt.Errorf("column %s is read before it is written, which needs at least --consistency LOCAL_QUORUM", of.Name)
 	}
 	res, err := j.out.Execute(ctx, fmt.Sprintf("SELECT %s FROM %v%s LIMIT 1", tableio.Quoted(of.Name), j.load.TableName, of.scope.where), j.withKey(of), true)

@@ -8,6 +8,7 @@ import (
 	"hash/maphash"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
@@ -20,6 +21,8 @@ import (
 // table is the table of a load, with the statements that write to it. All jobs share it.
 type table struct {
 	load *Load
+	// name is the table's name in a statement.
+	name string
 	// columns begins with the primary key.
 	columns []column
 	// fields lists the names that a file's columns may have. Each of the table's columns has one for each aspect.
@@ -29,6 +32,8 @@ type table struct {
 	// partitions keeps two jobs from reading and then changing the same partition. Its keys are hashes with the given seed.
 	partitions keylock.Set[uint64]
 	seed       maphash.Seed
+	// accepted counts the writes that the server has accepted from all jobs.
+	accepted atomic.Int64
 	// order is nil unless the table is transactional.
 	order *writeOrder
 	// guessed says that this command has created the table, in this run or in an earlier one, with types that it has guessed.
@@ -51,6 +56,8 @@ type column struct {
 	multiCell bool
 }
 
+func (c *column) isList() bool { return c.multiCell && c.of.Kind == types.List }
+
 // scope is a row or the static part of a partition.
 type scope struct {
 	// keys is the number of key columns that identify it, and where is the clause that has a marker for each.
@@ -71,7 +78,7 @@ func (l *Load) readTable(ctx context.Context, session *remote.Session) (*table, 
 	if err != nil || len(specs) != len(listed) {
 		return nil, cmp.Or(err, errors.New("the server describes other columns than the table has"))
 	}
-	t := &table{load: l, seed: maphash.MakeSeed()}
+	t := &table{load: l, name: l.TableName.String(), seed: maphash.MakeSeed()}
 	for i, c := range listed {
 		of, times := specs[i].Type, timeColumns(c.Name)
 		multiCell := (of.IsCollection() || of.Kind == types.UDT) && !strings.HasPrefix(c.Type, "frozen<")

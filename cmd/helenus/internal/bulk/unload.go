@@ -46,6 +46,28 @@ type Unload struct {
 	// stops at the first formula.
 	PlainTypes, EscapeFormulas, KeepFormulas bool
 	Destination
+
+	// scan, unless nil, takes the place of Query and TableName.
+	scan *scan
+}
+
+// scan is what another command reads and writes through an Unload.
+type scan struct {
+	// job is the fingerprint of the run.
+	job     string
+	queries []string
+	// columns describes the rows of the file.
+	columns []wire.ColumnSpec
+	// newJob returns the part of the job with the given number that is particular to the command.
+	newJob func(j *unloadJob, number int) scanJob
+	// tally is the sum of the numbers that the jobs have passed to emit, also in interrupted runs. Run sets it.
+	tally int64
+}
+
+type scanJob interface {
+	// readRange passes the rows for a query to unloadJob.emit. It begins at a state that it has passed before, or at nil.
+	readRange(ctx context.Context, query int, state []byte) error
+	close()
 }
 
 const (
@@ -99,23 +121,38 @@ func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 		jobs.Go(func() error {
 			j := &unloadJob{unloading: r, reader: tableio.Reader{Link: u.link(i), Pager: pager}, encoder: r.layout.NewEncoder(), segment: newSegment()}
 			defer j.reader.Close()
-			return j.run(running, starts)
+			if u.scan == nil {
+				return j.run(running, starts, j.unloadRange)
+			}
+			own := u.scan.newJob(j, i)
+			defer own.close()
+			return j.run(running, starts, own.readRange)
 		})
 	}
 	if err = jobs.Wait(); err == nil {
 		err = r.out.finish()
 	} else if u.Stream == nil && r.out.save() == nil && !errors.As(err, new(undecidedError)) {
-		err = fmt.Errorf("%w\nThe unload is not complete. The same command continues it", cmp.Or(context.Cause(ctx), err))
+		err = fmt.Errorf("%w\nThe %s is not complete. The same command continues it", cmp.Or(context.Cause(ctx), err), u.noun())
+	}
+	if u.scan != nil {
+		u.scan.tally = r.out.state.Tally
 	}
 	return r.out.state.Rows, err
+}
+
+func (u *Unload) noun() string {
+	if u.scan != nil {
+		return "scan"
+	}
+	return "unload"
 }
 
 // announce tells what becomes of an interrupted run, and whether the files will need a flag to suit Spark.
 func (r *unloading) announce() {
 	if s := &r.out.state; s.Rows > 0 {
-		r.printf("Continuing after %d rows, which were read up to %v ago. --overwrite begins anew", s.Rows, time.Since(s.Began).Round(time.Second))
+		r.printf("Continuing after %d rows, which were read up to %v ago. %s", s.Rows, time.Since(s.Began).Round(time.Second), r.anew())
 	} else if !r.out.dropped.IsZero() {
-		r.printf("Beginning anew, because the unfinished unload stopped %v ago", time.Since(r.out.dropped).Round(time.Minute))
+		r.printf("Beginning anew, because the unfinished %s stopped %v ago", r.noun(), time.Since(r.out.dropped).Round(time.Minute))
 	}
 	i := slices.IndexFunc(r.layout.Columns, func(c wire.ColumnSpec) bool { return parquetfile.NeedsPlainTypes(c.Type) })
 	if i >= 0 && r.Format.Name == rowfile.Parquet && !r.PlainTypes {
@@ -125,6 +162,10 @@ func (r *unloading) announce() {
 
 // plan sets the queries and their columns, and returns the fingerprint of the run.
 func (r *unloading) plan(ctx context.Context) (string, error) {
+	if r.scan != nil {
+		r.queries, r.layout.Columns = r.scan.queries, r.scan.columns
+		return r.scan.job, nil
+	}
 	session, err := r.open(ctx)
 	if err != nil {
 		return "", err
@@ -201,14 +242,22 @@ func (r *unloading) selection(ctx context.Context, columns []remote.Column) (str
 
 // rangeQueries returns one SELECT for each token range of the table.
 func (r *unloading) rangeQueries(session *remote.Session, columns []remote.Column, selection string) (queries []string) {
+	for _, within := range tokenClauses(session, r.Keyspace, columns) {
+		queries = append(queries, "SELECT "+selection+" FROM "+r.TableName.String()+within)
+	}
+	return queries
+}
+
+// tokenClauses returns the WHERE clause for each token range of a table.
+func tokenClauses(session *remote.Session, keyspace string, columns []remote.Column) (clauses []string) {
 	bounds := tableio.Split(session.Server.Partitioner, nil, nil, tokenRanges)
-	if bounds == nil || schema.IsOwnSystem(r.Keyspace) { // a node's own tables are not ordered by tokens
+	if bounds == nil || schema.IsOwnSystem(keyspace) { // a node's own tables are not ordered by tokens
 		bounds = []*big.Int{nil, nil}
 	}
 	for i := range len(bounds) - 1 {
-		queries = append(queries, "SELECT "+selection+" FROM "+r.TableName.String()+tableio.Within(columns, bounds[i], bounds[i+1]))
+		clauses = append(clauses, tableio.Within(columns, bounds[i], bounds[i+1]))
 	}
-	return queries
+	return clauses
 }
 
 // unloadJob runs one query after the other, and turns their pages into segments.
@@ -220,11 +269,10 @@ type unloadJob struct {
 }
 
 // run reads queries until none is left. Query i begins at starts[i].
-func (j *unloadJob) run(ctx context.Context, starts []position) error {
+func (j *unloadJob) run(ctx context.Context, starts []position, readRange func(context.Context, int, []byte) error) error {
 	for i := int(j.taken.Add(1) - 1); i < len(j.queries); i = int(j.taken.Add(1) - 1) {
-		j.reader.Query, j.reader.State = j.queries[i], starts[i].State
-		for more := !starts[i].Done; more; more = j.reader.State != nil {
-			if err := j.readPage(ctx, i); err != nil {
+		if !starts[i].Done {
+			if err := readRange(ctx, i, starts[i].State); err != nil {
 				return err
 			}
 		}
@@ -233,18 +281,42 @@ func (j *unloadJob) run(ctx context.Context, starts []position) error {
 	return j.flush()
 }
 
-func (j *unloadJob) readPage(ctx context.Context, query int) error {
-	res, release, err := j.reader.Next(ctx)
-	if err != nil {
-		return err
+func (j *unloadJob) unloadRange(ctx context.Context, query int, state []byte) error {
+	return j.eachPage(ctx, query, state, j.layout.Columns, func(rows [][][]byte) ([][][]byte, int, error) { return rows, 0, j.check(rows) })
+}
+
+// eachPage reads a query from a paging state on. The callback turns each page into the rows for the file, and a number for the tally.
+func (j *unloadJob) eachPage(
+	ctx context.Context, query int, state []byte, columns []wire.ColumnSpec, convert func([][][]byte) (_ [][][]byte, tally int, _ error),
+) error {
+	j.reader.Query, j.reader.State = j.queries[query], state
+	for more := true; more; more = j.reader.State != nil {
+		res, release, err := j.reader.Next(ctx)
+		if err != nil {
+			return err
+		}
+		var rows [][][]byte
+		var tally int
+		if err = j.checkColumns(res, columns); err == nil {
+			rows, tally, err = convert(res.Rows)
+		}
+		if err == nil {
+			err = j.emit(query, rows, tally, position{State: j.reader.State, Done: j.reader.State == nil})
+		}
+		release()
+		if err = cmp.Or(err, j.limit.Wait(ctx, int64(len(res.Rows)))); err != nil {
+			return err
+		}
 	}
-	defer release()
-	if err = j.check(res); err == nil {
-		err = j.encoder.Add(res.Rows)
-	}
+	return nil
+}
+
+// emit adds rows to the file, with which a query has reached a position.
+func (j *unloadJob) emit(query int, rows [][][]byte, tally int, reached position) error {
+	err := j.encoder.Add(rows)
 	s, full := &j.segment, j.Memory/j.Jobs/4
-	s.rows, s.size = s.rows+int64(len(res.Rows)), s.size+j.reader.LastBytes
-	s.reached[query] = position{State: j.reader.State, Done: j.reader.State == nil}
+	s.rows, s.tally, s.size = s.rows+int64(len(rows)), s.tally+int64(tally), s.size+j.reader.LastBytes
+	s.reached[query] = reached
 	if j.layout.Name != rowfile.Parquet {
 		full = min(full, textSegment)
 	}
@@ -253,20 +325,24 @@ func (j *unloadJob) readPage(ctx context.Context, query int) error {
 			j.encoder = j.layout.NewEncoder()
 		}
 	}
-	return cmp.Or(err, j.limit.Wait(ctx, int64(len(res.Rows))))
+	return err
 }
 
-// check returns an error unless a page has the expected columns, and values that the files can hold.
-func (j *unloadJob) check(res client.Result) error {
-	columns := j.layout.Columns
-	if !slices.EqualFunc(res.Metadata.Columns, columns, func(a, b wire.ColumnSpec) bool { return a.Name == b.Name && a.Type.Equal(b.Type) }) {
-		return errors.New("the columns have changed during the unload: begin anew with --overwrite")
+func (j *unloadJob) checkColumns(page client.Result, columns []wire.ColumnSpec) error {
+	if !slices.EqualFunc(page.Metadata.Columns, columns, func(a, b wire.ColumnSpec) bool { return a.Name == b.Name && a.Type.Equal(b.Type) }) {
+		return fmt.Errorf("the columns have changed during the %s. %s", j.noun(), j.anew())
 	}
-	if j.bareRows != nil && j.out.noteBareRows(j.bareRows.find(columns, res.Rows)) {
+	return nil
+}
+
+// check returns an error unless the files can hold the values of a page.
+func (j *unloadJob) check(rows [][][]byte) error {
+	columns := j.layout.Columns
+	if j.bareRows != nil && j.out.noteBareRows(j.bareRows.find(columns, rows)) {
 		return errUnseenTimes("the rows that have only their key, in a table that has TTLs")
 	}
 	refusesFormulas := j.Format.Name == rowfile.CSV && !j.EscapeFormulas && !j.KeepFormulas
-	for _, values := range res.Rows {
+	for _, values := range rows {
 		for i, v := range values {
 			c := &columns[i]
 			if refusesFormulas && c.Type.IsString() && rowfile.IsLiveFormula(v) {

@@ -50,8 +50,8 @@ func (c *cell) isUniform() bool {
 }
 
 // addTimed writes the current row, whose scope is s, with one INSERT for each distinct stamp. Static values get an INSERT of their own, so
-// that they do not keep the row alive.
-func (j *loadJob) addTimed(ctx context.Context, s *scope) error {
+// that they do not keep the row alive. A row without values gets the stamp "bare".
+func (j *loadJob) addTimed(ctx context.Context, s *scope, bare stamp) error {
 	var whole []int
 	hasValues := false
 	for i := j.row.keys; i < len(j.cells); i++ {
@@ -60,22 +60,35 @@ func (j *loadJob) addTimed(ctx context.Context, s *scope) error {
 			continue
 		}
 		hasValues = hasValues || of.scope == s
-		if isList := of.multiCell && of.of.Kind == types.List; c.isUniform() && (!isList || c.stamp(0).time == unknown) {
+		if c.isUniform() && (!of.isList() || c.stamp(0).time == unknown) {
 			whole = append(whole, i)
 		} else if err := j.addElements(ctx, c, of); err != nil {
 			return err
 		}
 	}
 	if !hasValues {
-		j.addInsert(&s.insert, s, func(int) bool { return false })
+		j.addInsert(&s.timedInsert, s, func(int) bool { return false }, bare.values()...)
 	}
-	for len(whole) > 0 {
-		in, at := j.columns[whole[0]].scope, j.cells[whole[0]].stamp(0)
-		alike := func(i int) bool { return j.columns[i].scope == in && j.cells[i].stamp(0) == at }
-		j.addInsert(&in.timedInsert, in, func(i int) bool { return alike(i) && slices.Contains(whole, i) }, at.values()...)
-		whole = slices.DeleteFunc(whole, alike)
+	for _, group := range j.groupByStamp(whole) {
+		in := j.columns[group[0]].scope
+		j.addInsert(&in.timedInsert, in, func(i int) bool { return slices.Contains(group, i) }, j.cells[group[0]].stamp(0).values()...)
 	}
 	return nil
+}
+
+// groupByStamp divides columns of the current row into those that one statement can write.
+func (j *loadJob) groupByStamp(columns []int) (groups [][]int) {
+	for _, i := range columns {
+		fits := func(g []int) bool {
+			return j.columns[g[0]].scope == j.columns[i].scope && j.cells[g[0]].stamp(0) == j.cells[i].stamp(0)
+		}
+		if n := slices.IndexFunc(groups, fits); n >= 0 {
+			groups[n] = append(groups[n], i)
+		} else {
+			groups = append(groups, []int{i})
+		}
+	}
+	return groups
 }
 
 // element is an element of a collection, an entry of a map, or a field of a user type.
@@ -114,7 +127,7 @@ func (j *loadJob) addElements(ctx context.Context, c *cell, of *column) error {
 	}
 	oldest := slices.MinFunc(all, func(a, b element) int { return cmp.Compare(a.time, b.time) }).time
 	name := tableio.Quoted(of.Name)
-	clearing := j.update(of, name+" = ?", stamp{oldest - 1, 0}, nil)
+	clearing := j.update(of, name+" = ?", stamp{oldest - 1, 0}, []byte(nil))
 	if of.of.Kind == types.List {
 		return j.completeList(ctx, of, clearing, all)
 	}
@@ -131,12 +144,10 @@ func (j *loadJob) addElements(ctx context.Context, c *cell, of *column) error {
 	return nil
 }
 
-// update returns an UPDATE of the current row with one assignment.
-func (j *loadJob) update(of *column, assignment string, at stamp, value []byte) tableio.Write {
-	if j.statements[assignment] == nil {
-		j.statements[assignment] = &tableio.Statement{Text: fmt.Sprintf("UPDATE %v%s SET %s%s", j.load.TableName, usingTimes, assignment, of.scope.where)}
-	}
-	return tableio.Write{Statement: j.statements[assignment], Values: j.withKey(of, append(at.values(), wire.Value{Bytes: value})...)}
+// update returns an UPDATE of the current row, in the scope of a column.
+func (j *loadJob) update(of *column, assignments string, at stamp, values ...[]byte) tableio.Write {
+	text := "UPDATE " + j.name + usingTimes + " SET " + assignments + of.scope.where
+	return tableio.Write{Statement: j.statement(text), Values: j.withKey(of, append(at.values(), bound(values)...)...)}
 }
 
 // addition returns the UPDATE that adds elements to a collection of the current row.

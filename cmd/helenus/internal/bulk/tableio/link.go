@@ -3,6 +3,7 @@
 package tableio
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -101,6 +102,26 @@ func (l *Link) Execute(ctx context.Context, text string, values []wire.Value, id
 		return err
 	})
 	return res, err
+}
+
+// ReadAll runs a query once for each list of values, all at once, and returns the results in that order. It takes up to 32,768 lists.
+func (l *Link) ReadAll(ctx context.Context, query string, values [][]wire.Value) ([]client.Result, error) {
+	results := make([]client.Result, len(values))
+	if len(values) == 0 {
+		return nil, nil
+	}
+	_, err := l.retry(ctx, func(err error) bool { return client.NotApplied(err) || client.Transient(err) }, func() error {
+		if err := l.prepareOnce(ctx, query); err != nil {
+			return err
+		}
+		requests := sliceutil.Map(values, func(v []wire.Value) client.Request {
+			return client.Request{Op: wire.OpExecute, Body: l.appendExecute(nil, l.prepared[query], v, 0)}
+		})
+		var refused error
+		lost := l.conn.AskAll(requests, func(i int, res client.Result, refusal error) { results[i], refused = res, cmp.Or(refused, refusal) })
+		return cmp.Or(lost, refused)
+	})
+	return results, err
 }
 
 // appendExecute appends the body of an EXECUTE. With the timestamp 0, the server chooses one.

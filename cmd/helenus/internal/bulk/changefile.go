@@ -1,0 +1,280 @@
+package bulk
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+)
+
+// A change file has a line of JSON for each row that helenus update or delete changes, or that helenus diff finds changed.
+
+// The kinds of changes.
+const (
+	updated  = "update"
+	deleted  = "delete"
+	inserted = "insert"
+)
+
+// change is a line of a change file.
+type change struct {
+	kind string
+	// timestamp is unknown for a conditional change.
+	timestamp int64
+	// skipped says why the change is not made, or is "".
+	skipped string
+	// witness names a column that was not null, or is "". A condition on it keeps an update from creating a row that was deleted.
+	witness string
+	key     [][]byte
+	// old and new have an element for each column of the table. An update writes the columns that have both, if they differ.
+	old, new []version
+}
+
+// version is the state of a column before or after a change.
+type version struct {
+	known bool
+	value []byte
+	// expiry is in Unix seconds, or 0 for never, or unknown for the table's default. It has one number, or one for each element.
+	expiry []int64
+}
+
+func (t *table) newChange(kind string, timestamp int64, key [][]byte) *change {
+	versions := make([]version, 2*len(t.columns))
+	return &change{kind: kind, timestamp: timestamp, key: key, old: versions[:len(t.columns)], new: versions[len(t.columns):]}
+}
+
+// versionOf returns the version of a cell that was read at the Unix time "now".
+func versionOf(c cell, now int64) version {
+	v := version{known: true, value: c.value.Bytes}
+	if v.value == nil {
+		return v
+	}
+	for _, ttl := range c.ttls {
+		if ttl > 0 {
+			ttl += now
+		}
+		v.expiry = append(v.expiry, ttl)
+	}
+	return v
+}
+
+func isSame(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
+
+// written returns the columns that a change writes.
+func (c *change) written() (columns []int) {
+	for i, v := range c.new {
+		if v.known && (c.kind == inserted || c.old[i].known) && !isSame(c.old[i].value, v.value) {
+			columns = append(columns, i)
+		}
+	}
+	return columns
+}
+
+// revertDelay is how much later than a change its revert is dated, in microseconds. A write of single elements clears its collection two
+// microseconds earlier.
+const revertDelay = 2
+
+// reverse turns a change into the one that takes it back.
+func (c *change) reverse() {
+	c.old, c.new = c.new, c.old
+	if c.timestamp != unknown {
+		c.timestamp += revertDelay
+	}
+	switch c.kind {
+	case deleted:
+		c.kind = inserted
+	case inserted:
+		c.kind = deleted
+	}
+}
+
+// The fields of a line that hold no column. Their brackets keep them apart from the columns of the key.
+const (
+	tableField     = "(table)"
+	kindField      = "(change)"
+	timestampField = "(timestamp)"
+	skippedField   = "(skipped)"
+	witnessField   = "(witness)"
+)
+
+// changeLayout says which columns the lines of a change file have before and after.
+type changeLayout struct {
+	*table
+	old, new []int
+}
+
+func versionFields(side, column string) (value, expiry string) {
+	return side + "(" + column + ")", side + "_expiry(" + column + ")"
+}
+
+var expiriesType = types.ListOf(types.TBigint, true)
+
+func (c *column) expiryType() *types.Type {
+	if c.multiCell {
+		return expiriesType
+	}
+	return types.TBigint
+}
+
+// specs describes the results of line.
+func (l changeLayout) specs() []wire.ColumnSpec {
+	specs := sliceutil.Map(l.columns[:l.row.keys], func(c column) wire.ColumnSpec { return wire.ColumnSpec{Name: c.Name, Type: c.of} })
+	add := func(name string, of *types.Type) { specs = append(specs, wire.ColumnSpec{Name: name, Type: of}) }
+	addVersions := func(side string, columns []int) {
+		for _, i := range columns {
+			value, expiry := versionFields(side, l.columns[i].Name)
+			add(value, l.columns[i].of)
+			add(expiry, l.columns[i].expiryType())
+		}
+	}
+	add(kindField, types.TText)
+	addVersions("old", l.old)
+	addVersions("new", l.new)
+	add(skippedField, types.TText)
+	add(witnessField, types.TText)
+	add(timestampField, types.TBigint)
+	add(tableField, types.TText)
+	return specs
+}
+
+// line returns the values of a change's line. It marks the change as skipped if the line cannot hold one of them.
+func (l changeLayout) line(c *change) [][]byte {
+	check := func(column int, v []byte) {
+		if v != nil && valuetext.IsNull(l.columns[column].of, v) {
+			c.skipped = "column " + l.columns[column].Name + " has a value of zero bytes, which JSON cannot hold"
+		}
+	}
+	for i, v := range c.key {
+		check(i, v)
+	}
+	line := append(slices.Clip(c.key), []byte(c.kind))
+	addVersions := func(versions []version, columns []int) {
+		for _, i := range columns {
+			check(i, versions[i].value)
+			line = append(line, versions[i].value, l.columns[i].encodeExpiry(versions[i].expiry))
+		}
+	}
+	addVersions(c.old, l.old)
+	addVersions(c.new, l.new)
+	return append(line, textOrNull(c.skipped), textOrNull(c.witness), numberOrNull(c.timestamp), []byte(l.String()))
+}
+
+func (c *column) encodeExpiry(expiry []int64) []byte {
+	if len(expiry) == 0 || expiry[0] == unknown {
+		return nil
+	}
+	if !c.multiCell {
+		return numberOrNull(expiry[0])
+	}
+	if slices.Min(expiry) == slices.Max(expiry) {
+		expiry = expiry[:1]
+	}
+	return expiriesType.AppendCollection(nil, sliceutil.Map(expiry, numberOrNull))
+}
+
+func textOrNull(text string) []byte {
+	if text == "" {
+		return nil
+	}
+	return []byte(text)
+}
+
+func numberOrNull(n int64) []byte {
+	if n == unknown {
+		return nil
+	}
+	return types.AppendInt64(nil, n)
+}
+
+// changeReader turns lines into changes.
+type changeReader struct {
+	*table
+	converter *valuetext.Converter
+	// setters has a function for each field that a line may have.
+	setters map[string]func(*change, valuetext.Datum) error
+}
+
+func newChangeReader(t *table, converter *valuetext.Converter) *changeReader {
+	r := &changeReader{table: t, converter: converter}
+	r.setters = map[string]func(*change, valuetext.Datum) error{
+		kindField:    func(c *change, d valuetext.Datum) error { c.kind = d.Text; return nil },
+		skippedField: func(c *change, d valuetext.Datum) error { c.skipped = d.Text; return nil },
+		witnessField: func(c *change, d valuetext.Datum) error { c.witness = d.Text; return nil },
+		timestampField: func(c *change, d valuetext.Datum) error {
+			numbers, err := converter.AppendIntegers(nil, d, unknown)
+			if len(numbers) > 0 {
+				c.timestamp = numbers[0]
+			}
+			return err
+		},
+		tableField: func(_ *change, d valuetext.Datum) error {
+			if d.Text != t.String() {
+				return fmt.Errorf("it is about %s, and not %v", d.Text, t)
+			}
+			return nil
+		},
+	}
+	for i, of := range t.columns {
+		if of.IsKey() {
+			r.setters[of.Name] = func(c *change, d valuetext.Datum) (err error) {
+				c.key[i], err = r.value(i, d)
+				return err
+			}
+			continue
+		}
+		r.addVersion("old", i, func(c *change) *version { return &c.old[i] })
+		r.addVersion("new", i, func(c *change) *version { return &c.new[i] })
+	}
+	return r
+}
+
+func (r *changeReader) addVersion(side string, column int, of func(*change) *version) {
+	value, expiry := versionFields(side, r.columns[column].Name)
+	r.setters[value] = func(c *change, d valuetext.Datum) (err error) {
+		of(c).known = true
+		of(c).value, err = r.value(column, d)
+		return err
+	}
+	r.setters[expiry] = func(c *change, d valuetext.Datum) (err error) {
+		of(c).expiry, err = r.converter.AppendIntegers(nil, d, unknown)
+		return err
+	}
+}
+
+func (r *changeReader) value(column int, d valuetext.Datum) ([]byte, error) {
+	of := r.columns[column].of
+	r.converter.Rules = valuetext.Rules{Exact: true}
+	if r.converter.IsNull(of, d) {
+		return nil, nil
+	}
+	return r.converter.Append([]byte{}, of, d)
+}
+
+func (r *changeReader) read(rec *rowfile.Record) (*change, error) {
+	c := r.newChange("", unknown, make([][]byte, r.row.keys))
+	if rec.Problem != nil {
+		return nil, rec.Problem
+	}
+	if !slices.Contains(rec.Names, tableField) || !slices.Contains(rec.Names, timestampField) {
+		return nil, errors.New("it is no line of helenus update, delete or diff")
+	}
+	for i, name := range slices.Backward(rec.Names) { // the name of the table is last, and explains the most
+		set := r.setters[name]
+		if set == nil {
+			return nil, fmt.Errorf("%v has no column for the field %s", r, name)
+		}
+		if err := set(c, rec.Values[i]); err != nil {
+			return nil, fmt.Errorf("field %s: %w", name, err)
+		}
+	}
+	if !slices.Contains([]string{updated, deleted, inserted}, c.kind) {
+		return nil, fmt.Errorf("the change %q is unknown", c.kind)
+	}
+	return c, nil
+}

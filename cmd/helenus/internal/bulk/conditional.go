@@ -1,0 +1,96 @@
+package bulk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+)
+
+// skipError is the reason for which a row is left alone, although the server has not refused it.
+type skipError struct{ error }
+
+// applyConditionally makes the change of a line if the row still has its old values.
+func (j *loadJob) applyConditionally(ctx context.Context, c *change, line int) error {
+	applied := &j.load.replay.applied
+	if applied.earlier[line] {
+		return nil
+	}
+	s, err := j.setKey(c)
+	if err != nil {
+		return err
+	}
+	text, values, err := j.conditional(c, s)
+	if err != nil {
+		return skipError{err}
+	}
+	res, err := j.out.Execute(ctx, text, values, true)
+	if err != nil {
+		return err
+	}
+	if wasApplied(res) {
+		return applied.add(line)
+	}
+	return skipError{fmt.Errorf("%w, perhaps by an earlier attempt of this command", errWrittenMeanwhile)}
+}
+
+func wasApplied(res client.Result) bool {
+	return len(res.Rows) > 0 && isSame(res.Rows[0][0], []byte{1})
+}
+
+// conditional returns the statement or the batch that makes a change under a condition, or says why there is none.
+func (j *loadJob) conditional(c *change, s *scope) (text string, values []wire.Value, err error) {
+	key := bound(c.key[:s.keys])
+	condition, olds, exists := j.condition(c)
+	if c.kind == deleted {
+		return "DELETE FROM " + j.name + s.where + condition, slices.Concat(key, olds), nil
+	}
+	columns, now := c.written(), time.Now().Unix()
+	var statements []string
+	switch {
+	case c.kind == inserted:
+		names := sliceutil.Map(j.columns[:s.keys], func(c column) string { return c.Name })
+		statements = append(statements, fmt.Sprintf("INSERT INTO %s (%s) VALUES (?%s) IF NOT EXISTS USING TTL ?",
+			j.name, tableio.Quoted(names...), strings.Repeat(", ?", len(names)-1)))
+		values = append(slices.Clone(key), stamp{unknown, longestTTL(c, columns, now)}.values()[1])
+		condition, olds = "", nil
+	case !exists && c.witness == "":
+		return "", nil, errors.New("it has no value by which a condition could tell that it still exists")
+	case !exists:
+		condition += " AND " + tableio.Quoted(c.witness) + " != null"
+	}
+	for _, i := range columns {
+		if j.cells[i] = cellAt(c.new[i], unknown, now); !j.cells[i].isUniform() {
+			return "", nil, fmt.Errorf("the elements of %s have different TTLs, which a conditional statement cannot write", j.columns[i].Name)
+		}
+	}
+	for _, group := range j.groupByStamp(columns) {
+		statements = append(statements, "UPDATE "+j.name+" USING TTL ? SET "+j.equalities(group, ", ")+s.where+condition)
+		values = slices.Concat(values, j.cells[group[0]].stamp(0).values()[1:], bound(j.valuesOf(group)), key, olds)
+		condition, olds = "", nil // one condition holds for the whole batch
+	}
+	if len(statements) == 1 {
+		return statements[0], values, nil
+	}
+	return "BEGIN BATCH " + strings.Join(statements, "; ") + "; APPLY BATCH", values, nil
+}
+
+// condition returns the clause IF that tests the old values of a change. The result "exists" says whether only an existing row can meet it.
+func (t *table) condition(c *change) (clause string, olds []wire.Value, exists bool) {
+	var tested []int
+	for i, v := range c.old {
+		if v.known {
+			tested, olds = append(tested, i), append(olds, wire.Value{Bytes: v.value})
+			exists = exists || v.value != nil
+		}
+	}
+	return " IF " + cmp.Or(t.equalities(tested, " AND "), "EXISTS"), olds, exists
+}

@@ -1,0 +1,211 @@
+package bulk
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/clause"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+)
+
+// Pair says how the rows of one table become those of another, which may be in another cluster.
+type Pair struct {
+	From, To       Server
+	Source, Target TableName
+	Set            []clause.Assignment
+	Where          clause.Filter
+	// Columns names the target's columns that count besides its key and those of Set. If it is nil, those of the source count.
+	Columns []string
+}
+
+// open describes both tables. The caller calls the result "done" unless there is an error.
+func (p *Pair) open(ctx context.Context) (from, to *source, done func(), err error) {
+	if from, err = openSource(ctx, p.From, p.Source); err != nil {
+		return nil, nil, nil, err
+	}
+	if to, err = openSource(ctx, p.To, p.Target); err != nil {
+		from.session.Close()
+		return nil, nil, nil, err
+	}
+	return from, to, func() { from.session.Close(); to.session.Close() }, nil
+}
+
+// Copy writes the rows of a table into another one, with their write times and TTLs.
+type Copy struct {
+	Pair
+	// PartialTimes accepts the rows that have only their key, whose write time and TTL CQL does not show. Margin is as in Edit, for those.
+	PartialTimes bool
+	Margin       time.Duration
+	// Rejects is the file for the rejected rows, or "" for one in the working directory. The progress is kept beside it.
+	Rejects string
+	// Preview, unless nil, gets the first rows, and nothing else is written.
+	Preview io.Writer
+}
+
+// copying is a running Copy.
+type copying struct {
+	*Copy
+	rows    *selection
+	target  *table
+	derived []derived
+	// bare is the stamp of a row that has only its key.
+	bare stamp
+}
+
+// Run copies. After an error, an equal Copy continues.
+func (c *Copy) Run(ctx context.Context) (Counts, error) {
+	from, to, done, err := c.open(ctx)
+	if err != nil {
+		return Counts{}, err
+	}
+	defer done()
+	r := &copying{Copy: c, target: to.table, bare: stamp{unknown, unknown}}
+	s, err := r.plan(ctx, from, to)
+	if err != nil {
+		return Counts{}, err
+	}
+	u := &Unload{Server: from.load.Server, Format: rowfile.Format{Name: rowfile.JSON}, Scale: DecimalStrings, scan: s}
+	if c.Preview != nil {
+		u.Stream = &firstLines{out: c.Preview}
+		lines, err := u.Run(ctx)
+		return Counts{Loaded: s.tally, Rejected: lines - s.tally}, err
+	}
+	if c.PartialTimes {
+		if r.bare.time, err = from.serverTime(ctx); err == nil {
+			err = backoff.Sleep(ctx, c.Margin)
+		}
+	}
+	if err != nil {
+		return Counts{}, err
+	}
+	u.Destination = Destination{Path: cmp.Or(c.Rejects, fmt.Sprintf("copy_%s_%s_%s%s", c.Target.Keyspace, c.Target.Table, s.job, rejectsSuffix)), lacksOverwrite: true}
+	if _, err := os.Lstat(u.Path); err == nil {
+		return Counts{}, fmt.Errorf("%s exists, and may list the rows that an earlier copy has rejected: remove it, or give --rejects", u.Path)
+	}
+	rejected, err := u.Run(ctx)
+	if err == nil && rejected == 0 {
+		err = os.Remove(u.Path)
+	} else if err == nil {
+		u.printf("%d rows were rejected. %s has them with their reasons", rejected, u.Path)
+	}
+	return Counts{Loaded: s.tally, Rejected: rejected}, err
+}
+
+const partialTimesAdvice = "so the copy would never expire. --partial-times accepts that"
+
+func (r *copying) plan(ctx context.Context, from, to *source) (_ *scan, err error) {
+	switch {
+	case from.id != nil && bytes.Equal(from.id, to.id) && r.From.Targets[0].Address() == r.To.Targets[0].Address():
+		err = errors.New("a table cannot be copied into itself: helenus update changes its rows")
+	case from.row.insert.Counts:
+		err = from.checkWritable()
+	case to.order != nil:
+		err = fmt.Errorf("%v is transactional, and ignores the write times by which its later writes would win. If it is idle, use helenus unload and load", to)
+	case len(from.values(&from.row)) == 0 && !r.PartialTimes:
+		err = fmt.Errorf("CQL does not show the TTLs of rows that have only their key, as in %v, %s", from, partialTimesAdvice)
+	}
+	if err := cmp.Or(err, to.checkWritable(), from.checkUnmasked(ctx)); err != nil {
+		return nil, err
+	}
+	if r.rows, err = from.newSelection(r.Where); err != nil {
+		return nil, err
+	}
+	if r.derived, err = r.rows.project(ctx, to.table, r.Set, r.Columns); err != nil {
+		return nil, err
+	}
+	r.rows.addStamps(from.values(&from.row, &from.partition))
+	queries, err := r.rows.prepare(ctx, "")
+	s := &scan{queries: queries, newJob: func(j *unloadJob, number int) scanJob { return copyJob{r, j, r.target.newJob(number)} }}
+	s.columns = sliceutil.Map(r.derived, func(d derived) wire.ColumnSpec {
+		return wire.ColumnSpec{Name: to.columns[d.column].Name, Type: to.columns[d.column].of}
+	})
+	s.columns = append(s.columns, wire.ColumnSpec{Name: skippedField, Type: types.TText})
+	s.job = fingerprint(from.session.Server.Cluster, from.id, r.To.Targets[0].Address(), to.id, queries, r.Where.NullTests, fmt.Sprint(r.derived), r.PartialTimes)
+	return s, err
+}
+
+// copyJob copies some token ranges. It passes the rejected rows on to the file, and its tally counts the others.
+type copyJob struct {
+	*copying
+	out    *unloadJob
+	writer *loadJob
+}
+
+func (j copyJob) close() { j.writer.out.Close() }
+
+func (j copyJob) readRange(ctx context.Context, query int, state []byte) error {
+	return j.out.eachPage(ctx, query, state, j.rows.specs, func(rows [][][]byte) (lines [][][]byte, copied int, _ error) {
+		for part := range slices.Chunk(sliceutil.Filter(rows, j.counts), chunkRows) {
+			c := &chunk{records: make([]rowfile.Record, len(part))}
+			if err := j.write(ctx, part, c); err != nil {
+				return nil, 0, err
+			}
+			for i, rec := range c.records {
+				var reason []byte
+				if rec.Problem != nil {
+					reason = []byte(rec.Problem.Error())
+				} else {
+					copied++
+				}
+				if reason != nil || j.Preview != nil {
+					lines = append(lines, append(sliceutil.Map(j.derived, func(d derived) []byte { return part[i][d.at] }), reason))
+				}
+			}
+		}
+		return lines, copied, nil
+	})
+}
+
+// counts reports whether a row is to be copied. A partition with only static values is, if the target takes any of them.
+func (j copyJob) counts(row [][]byte) bool {
+	isStatic := func(d derived) bool { return d.from >= j.rows.row.keys && row[d.at] != nil }
+	return j.rows.passes(row) && (j.rows.scopeOf(row) == &j.rows.row || slices.ContainsFunc(j.derived, isStatic))
+}
+
+// write writes rows, or sets the Problem of their records in the chunk.
+func (j copyJob) write(ctx context.Context, rows [][][]byte, c *chunk) error {
+	w := j.writer
+	w.reset()
+	var v verdicts
+	for i := 0; i < len(rows) && v.failure == nil; i++ {
+		w.current.Index = i
+		v.judge(&c.records[i], j.add(ctx, rows[i]))
+	}
+	v.send(ctx, w, w.writes, c)
+	return cmp.Or(ctx.Err(), v.failure)
+}
+
+func (j copyJob) add(ctx context.Context, row [][]byte) error {
+	w := j.writer
+	whole := j.rows.overall(row, j.rows.values(j.rows.scopeOf(row))...)
+	if whole.time == unknown {
+		if !j.PartialTimes {
+			return skipError{errors.New("CQL does not show the TTL of a row that has only its key, " + partialTimesAdvice)}
+		}
+		whole = j.bare
+	}
+	for i := range w.cells {
+		w.cells[i] = cell{value: wire.Value{Unset: true}}
+	}
+	for _, d := range j.derived {
+		if c := j.rows.cellOf(row, d, &w.columns[d.column], whole); c.value.Bytes != nil {
+			w.cells[d.column] = c
+		}
+	}
+	s, err := w.identify()
+	if err != nil || j.Preview != nil {
+		return err
+	}
+	return w.addTimed(ctx, s, whole)
+}

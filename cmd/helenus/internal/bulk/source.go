@@ -1,0 +1,150 @@
+package bulk
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+)
+
+// source is a table that helenus update, delete, copy or diff reads, with a session on its server.
+type source struct {
+	*table
+	session *remote.Session
+	// id is nil for a view, and so is grace.
+	id, grace []byte
+	// truncated is the time of the table's last TRUNCATE in microseconds, or 0.
+	truncated int64
+}
+
+// openSource describes a table. The caller closes the session.
+func openSource(ctx context.Context, s Server, name TableName) (_ *source, err error) {
+	if !isQuorum(s.Level) {
+		return nil, fmt.Errorf("rows that are read at %v may be stale: give at least --consistency LOCAL_QUORUM", s.Level)
+	}
+	src, l := new(source), &Load{Server: s, TableName: name}
+	if src.session, err = l.open(ctx); err != nil {
+		return nil, err
+	}
+	const query = "SELECT id, gc_grace_seconds FROM system_schema.tables WHERE keyspace_name = ? AND table_name = ?"
+	rows, err := src.session.Lookup(ctx, query, name.Keyspace, name.Table)
+	if len(rows) > 0 {
+		src.id, src.grace = rows[0][0], rows[0][1]
+	}
+	if err == nil {
+		src.table, err = l.readTable(ctx, src.session)
+	}
+	if err == nil {
+		err = src.readTruncation(ctx)
+	}
+	if err != nil {
+		src.session.Close()
+		return nil, fmt.Errorf("%v: %w", name, err)
+	}
+	return src, nil
+}
+
+func (s *source) readTruncation(ctx context.Context) error {
+	rows, err := s.session.Lookup(ctx, "SELECT truncated_at FROM system.local")
+	if len(rows) == 0 || rows[0][0] == nil {
+		return err
+	}
+	parts, err := types.AllElements(rows[0][0], 2)
+	for entry := range slices.Chunk(parts, 2) {
+		const timeAt = 12 // a position in the commit log comes first
+		if bytes.Equal(entry[0], s.id) && len(entry[1]) >= timeAt+8 {
+			s.truncated = types.Int64(entry[1][timeAt:]) * 1000
+		}
+	}
+	return err
+}
+
+func isQuorum(level cql.Consistency) bool {
+	return slices.Contains([]cql.Consistency{cql.LocalQuorum, cql.Quorum, cql.EachQuorum, cql.All}, level)
+}
+
+// String returns the table's name.
+func (t *table) String() string { return t.name }
+
+// find returns the position of a column, or -1.
+func (t *table) find(name string) int {
+	return slices.IndexFunc(t.columns, func(c column) bool { return c.Name == name })
+}
+
+// values returns the positions of the columns outside of the primary key that belong to the given scopes.
+func (t *table) values(scopes ...*scope) (positions []int) {
+	for i := t.row.keys; i < len(t.columns); i++ {
+		if slices.Contains(scopes, t.columns[i].scope) {
+			positions = append(positions, i)
+		}
+	}
+	return positions
+}
+
+// scopeOf returns the scope that a primary key identifies. A partition that has only static values is read with a null clustering key.
+func (t *table) scopeOf(key [][]byte) *scope {
+	if t.row.keys > t.partition.keys && key[t.partition.keys] == nil {
+		return &t.partition
+	}
+	return &t.row
+}
+
+// gcGrace returns for how long the table keeps its tombstones at least.
+func (s *source) gcGrace() time.Duration { return time.Duration(types.Int32(s.grace)) * time.Second }
+
+// checkWritable returns an error unless a write to the table can be repeated and taken back.
+func (s *source) checkWritable() error {
+	switch {
+	case s.id == nil:
+		return fmt.Errorf("%v is a view, which follows its table: change that table", s)
+	case s.row.insert.Counts:
+		return fmt.Errorf("%v has counters, whose writes have no timestamp, and count again if they are repeated", s)
+	}
+	return nil
+}
+
+// checkUnmasked returns an error if the server hides values of the table from the user. A write would then store the masks.
+func (s *source) checkUnmasked(ctx context.Context) error {
+	user, name := s.session.Target.Client.User, s.load.TableName
+	masks, err := s.session.Lookup(ctx, "SELECT column_name FROM system_schema.column_masks WHERE keyspace_name = ? AND table_name = ?", name.Keyspace, name.Table)
+	if remote.Refused(err, cql.CodeInvalid) || (err == nil && (len(masks) == 0 || user == "")) { // older servers have no masks
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	granted, err := s.session.Lookup(ctx, fmt.Sprintf("LIST UNMASK ON TABLE %v OF %s", name, cql.QuoteIdent(user)))
+	if len(granted) > 0 || remote.Refused(err, cql.CodeServer) || remote.Refused(err, cql.CodeInvalid) { // a server without an authorizer answers so, and hides nothing
+		return nil
+	}
+	roles, unlisted := s.session.Lookup(ctx, "LIST ROLES OF "+cql.QuoteIdent(user))
+	if slices.ContainsFunc(roles, func(role [][]byte) bool { return bytes.Equal(role[1], []byte{1}) }) { // a superuser
+		return nil
+	}
+	return cmp.Or(err, unlisted, fmt.Errorf("column %s of %v is masked, and the role %s lacks the permission UNMASK", masks[0][0], s, user))
+}
+
+// serverTime returns a timestamp just after the server's clock. It lies between two milliseconds, so that no clock of that unit ties with it.
+func (s *source) serverTime(ctx context.Context) (int64, error) {
+	rows, err := s.session.Lookup(ctx, "SELECT toUnixTimestamp(now()) FROM system.local")
+	if err != nil || len(rows) == 0 || len(rows[0][0]) != 8 {
+		return 0, cmp.Or(err, fmt.Errorf("the server of %v does not tell its time", s))
+	}
+	return (types.Int64(rows[0][0])+1)*1000 + 500, nil
+}
+
+// descending reports for each column of the primary key whether its order is reversed.
+func (s *source) descending(ctx context.Context) ([]bool, error) {
+	rows, err := s.session.Lookup(ctx, "SELECT column_name, clustering_order FROM system_schema.columns WHERE keyspace_name = ? AND table_name = ?",
+		s.load.Keyspace, s.load.Table)
+	return sliceutil.Map(s.columns[:s.row.keys], func(c column) bool {
+		return slices.ContainsFunc(rows, func(r [][]byte) bool { return string(r[0]) == c.Name && string(r[1]) == "desc" })
+	}), err
+}
