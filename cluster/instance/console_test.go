@@ -76,7 +76,7 @@ func TestConsoleIsAClient(t *testing.T) {
 		s.Run(boss, createKeyspace, createTable, createAlice, "GRANT SELECT ON ks.t TO alice")
 		b := s.openTab(nil)
 		contains(t, b.call("cluster", arguments{}), `"up":true`)
-		for _, name := range []string{"query", "complete", "slow", "hot", "checkup"} {
+		for _, name := range []string{"query", "complete", "slow", "hot", "largest", "checkup"} {
 			contains(t, b.call(name, arguments{"text": localKey, "rows": 1}), noLogin)
 		}
 		contains(t, b.login("mallory"), "password are incorrect")
@@ -87,6 +87,7 @@ func TestConsoleIsAClient(t *testing.T) {
 		contains(t, b.query("SELECT * FROM ks.t WHERE v = 'x' ALLOW FILTERING"), "Guardrail allow_filtering violated")
 		contains(t, b.call("slow", nil), "only a superuser")
 		contains(t, b.call("hot", nil), "only a superuser")
+		contains(t, b.call("largest", nil), "only a superuser")
 		contains(t, b.call("checkup", nil), "only a superuser")
 		contains(t, s.Tool(0, "clientstats --all"), "alice", "Helenus console")
 		s.Tool(0, "disableauditlog")

@@ -182,7 +182,13 @@ func sampleData(nodes int) []string {
 	} {
 		text = append(text, "INSERT INTO shop.items (category, id, name, price) VALUES ("+row+")")
 	}
-	return text
+	// These rows fill more than two pages of cqlsh and of the console.
+	var reviews strings.Builder
+	for id := range 250 {
+		fmt.Fprintf(&reviews, "INSERT INTO shop.reviews (item, id, stars) VALUES ('hammer', %d, %d); ", id+1, id*id%5+1)
+	}
+	return append(text, "CREATE TABLE IF NOT EXISTS shop.reviews (item text, id int, stars int, PRIMARY KEY (item, id))",
+		"BEGIN UNLOGGED BATCH "+reviews.String()+"APPLY BATCH")
 }
 
 // greet prints what was started and how to connect to it.

@@ -132,6 +132,8 @@ func (k *call) answer(ctx context.Context, name string) (any, error) {
 		return with(ctx, k.body, k.complete)
 	case "slow":
 		return k.slow(ctx)
+	case "largest":
+		return k.largest(ctx)
 	case "hot":
 		return k.hot(ctx)
 	}
@@ -224,6 +226,9 @@ func asRefusal(err error) *refusal {
 		return &refusal{http.StatusOK, kindLogin, e.Message}
 	} else if ok {
 		return &refusal{http.StatusOK, kindStatement, e.Message}
+	}
+	if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindArgument {
+		return &refusal{http.StatusBadRequest, e.Kind, e.Message}
 	}
 	return &refusal{http.StatusInternalServerError, admin.KindFailed, err.Error()}
 }

@@ -153,7 +153,11 @@ func (m metered) Close() error {
 	return m.Conn.Close()
 }
 
-type credentials struct{ Role, Password string }
+type credentials struct {
+	Role, Password string
+	// Keyspace is the keyspace that the page has used in its previous session, or "".
+	Keyspace string
+}
 
 type loggedIn struct {
 	Key       string `json:"key"`
@@ -166,7 +170,7 @@ func (k *call) login(ctx context.Context, a credentials) (loggedIn, error) {
 		return loggedIn{}, err
 	}
 	if k.opts.Superuser == nil {
-		a = credentials{}
+		a.Role, a.Password = "", ""
 	}
 	connect, from := k.opts.Connect, k.visitor.From
 	l := &login{role: a.Role, from: from.Addr(), turn: make(chan struct{}, 1)}
@@ -182,6 +186,7 @@ func (k *call) login(ctx context.Context, a credentials) (loggedIn, error) {
 		},
 	}
 	err := l.use(ctx, k.account, func(s *remote.Session) error {
+		s.Restore(a.Keyspace)
 		_, err := s.Lookup(ctx, "SELECT key FROM system.local")
 		return err
 	})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/metrics"
+	"github.com/helenusdb/helenus/cluster/instance/insight"
 )
 
 // Node has the methods through which the console reads the state of a node. None of them shows partition keys or changes the node.
@@ -154,6 +155,14 @@ func (k *call) slow(ctx context.Context) ([]slowRead, error) {
 		out = append(out, slowRead{r.At.UnixMilli(), r.Took.Milliseconds(), r.Plan, r.Query})
 	}
 	return out, nil
+}
+
+// largest finds the largest partitions of the cluster.
+func (k *call) largest(ctx context.Context) (insight.Largest, error) {
+	if err := k.needSuperuser(ctx); err != nil {
+		return insight.Largest{}, err
+	}
+	return k.opts.Insight.Largest(ctx), nil
 }
 
 // This method finds the busiest partitions. It samples the requests for sampleTime, as nodetool toppartitions does.

@@ -27,19 +27,29 @@ function setSession(session: Session | null): void {
   access.changed();
 }
 
+/** keptKey names something that the tab keeps for a role, until it logs out. */
+export const keptKey = (name: string, role = access.session?.role ?? ""): string => `${name} ${role}`;
+
+export function kept<T>(key: string, otherwise: T): T {
+  return (JSON.parse(sessionStorage.getItem(key) ?? "null") as T | null) ?? otherwise;
+}
+
+export const noAnswer = "The node does not answer.";
+
 export async function call<T>(name: string, args: object = {}, signal?: AbortSignal): Promise<T> {
   const headers = new Headers({ "Content-Type": "application/json", "Console-Session": access.session?.key ?? "" });
   if (access.token) headers.set("Authorization", `Bearer ${access.token}`);
   const response = await fetch(`console/${name}`, { method: "POST", headers, body: JSON.stringify(args), signal }).catch(() => {
-    throw new Error(signal?.aborted ? "Stopped. The statement may still have had its effect." : "The node does not answer.");
+    throw new Error(signal?.aborted ? "Stopped. The statement may still have had its effect." : noAnswer);
   });
   const answer = (await response.json()) as { error?: string; kind: string };
   if (answer.error !== undefined) throw new Refusal(response.status === 401 ? "token" : answer.kind, answer.error);
   return answer as T;
 }
 
+/** logIn begins a session, in the keyspace that the role has used last. */
 export async function logIn(role: string, password: string): Promise<void> {
-  setSession({ ...(await call<Session>("login", { role, password })), role });
+  setSession({ ...(await call<Session>("login", { role, password, keyspace: kept(keptKey("keyspace", role), "") })), role });
 }
 
 export async function logOut(): Promise<void> {
@@ -112,8 +122,8 @@ export async function lookUp(text: string): Promise<string[][]> {
   return (await queryWhole({ text })).rows.map((row) => row.map(textOf));
 }
 
-/** CompressionEstimate says what each compressor would make of a table's data on this node, in bytes. */
-export interface CompressionEstimate { stored: number; compressors: { class: string; bytes: number; decode_micros: number }[] }
+/** CompressionEstimate says what each compressor would make of a table's data on this node, in bytes. The other files keep their size. */
+export interface CompressionEstimate { stored: number; other: number; class: string; compressors: { class: string; bytes: number; decode_micros: number }[] }
 
 /** Size is what a table takes on this node, in bytes. */
 export interface Size { keyspace: string; table: string; disk: number; sstables: number; memtable: number; largest: number }

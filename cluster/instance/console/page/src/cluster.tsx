@@ -1,12 +1,11 @@
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
 import { call } from "./api";
 import { isSystem } from "./catalog";
 import { Checklist } from "./checklist";
 import { colourOf, keepColours } from "./colours";
 import { type Feed, Feeds } from "./feeds";
 import { bytes, count, duration, load, number } from "./format";
-import { Card, pollTime, Problem, Progress, useAnswer } from "./parts";
+import { Card, pollTime, Problem, Progress, useAnswer, useKept } from "./parts";
 import { type Owner, Ring, type Token } from "./ring";
 import type { NodeVitals, Vitals } from "./vitals";
 
@@ -41,7 +40,8 @@ function clockOf(ahead: number): VNode {
   return seconds <= 1 ? <>in step</> : <span class="bad">{duration(seconds)} {ahead > 0 ? "ahead" : "behind"}</span>;
 }
 
-function NodeBox({ node, told }: { node: Member; told?: NodeVitals }): VNode {
+/** NodeBox shows a node. With old, the page has lost its own node, and so knows the state of none. */
+function NodeBox({ node, told, old }: { node: Member; told?: NodeVitals; old: boolean }): VNode {
   const state = node.state.toLowerCase();
   const vitals = node.up ? told?.vitals : undefined;
   const figures = {
@@ -57,9 +57,11 @@ function NodeBox({ node, told }: { node: Member; told?: NodeVitals }): VNode {
     "Hints held": vitals && (vitals.hints ? <span class="busy">{bytes(vitals.hints)}</span> : "none"),
   };
   return (
-    <li class={`node ${colourOf(node.host_id)}${node.up ? "" : " down"}`}>
+    <li class={`node ${colourOf(node.host_id)}${old ? " old" : node.up ? "" : " down"}`}>
       <h4>{node.address}{told?.self && <span class="faint"> this node</span>}</h4>
-      <span class={`state ${!node.up ? "bad" : state === "normal" ? "good" : "busy"}`}>{node.up ? "up" : "down"}, {state}</span>
+      {old ? <span class="state faint">unknown</span> : (
+        <span class={`state ${!node.up ? "bad" : state === "normal" ? "good" : "busy"}`}>{node.up ? "up" : "down"}, {state}</span>
+      )}
       <dl>{Object.entries(figures).map(([name, value]) => <div><dt>{name}</dt><dd>{value || <span class="faint">–</span>}</dd></div>)}</dl>
       <code class="faint">{node.host_id}</code>
     </li>
@@ -122,7 +124,7 @@ async function readCluster(keyspace: string): Promise<{ cluster: Cluster; keyspa
 }
 
 export function ClusterView({ vitals }: { vitals: NodeVitals[] }): VNode {
-  const [chosen, setChosen] = useState("");
+  const [chosen, setChosen] = useKept("ownership", "");
   const { value, error } = useAnswer(() => readCluster(chosen), [chosen], pollTime);
   if (!value) return <Problem text={error} />;
   const { cluster, cluster: { nodes }, keyspace } = value;
@@ -148,12 +150,12 @@ export function ClusterView({ vitals }: { vitals: NodeVitals[] }): VNode {
         return (
           <Card title={`Data center ${dc}`} same={[`nodetool status ${keyspace}`.trim(), "nodetool vitals"]} tools={i === 0 && chooser}>
             <div class="center">
-              <Ring owners={here} tokens={cluster.ring ?? []} partitioner={cluster.partitioner} />
+              <Ring owners={here} tokens={cluster.ring ?? []} partitioner={cluster.partitioner} old={!!error} />
               <div class="racks">
                 {sorted(here.map((n) => n.rack)).map((rack) => (
                   <section class="rack" style={{ "--nodes": here.filter((n) => n.rack === rack).length }}>
                     <h3>Rack {rack}</h3>
-                    <ul>{here.filter((n) => n.rack === rack).map((n) => <NodeBox node={n} told={vitals.find((v) => v.host_id === n.host_id)} />)}</ul>
+                    <ul>{here.filter((n) => n.rack === rack).map((n) => <NodeBox node={n} old={!!error} told={vitals.find((v) => v.host_id === n.host_id)} />)}</ul>
                   </section>
                 ))}
               </div>

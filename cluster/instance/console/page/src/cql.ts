@@ -82,6 +82,14 @@ export function placeOf(statement: string, message: string): Span {
   return named ?? { start: 0, end: statement.length };
 }
 
+/** quotesText reports whether a name in double quotes stands where a value belongs, at the place of a syntax error or just before it. */
+export function quotesText(statement: string, place: Span): boolean {
+  const upTo = [...tokens(statement)].filter((t) => t.start <= place.start).map((t) => t.text);
+  const inList = upTo.some((text) => /^(?:values|in|=)$/i.test(text));
+  const opensValue = (text = ""): boolean => /^(?:[=<>[{:]|like|contains)$/i.test(text) || (inList && /^[(,]$/.test(text));
+  return [-1, -2].some((i) => upTo.at(i)?.startsWith('"') && opensValue(upTo.at(i - 1)));
+}
+
 // Source: cql/ident.go.
 const reserved = new Set((
   "add allow alter and apply asc authorize batch begin by columnfamily create delete desc describe drop entries execute from full grant if in index " +

@@ -1,4 +1,4 @@
-import { access } from "./api";
+import { access, keptKey } from "./api";
 import { statements } from "./cql";
 
 const maxEntries = 50;
@@ -8,22 +8,21 @@ const secret = /password/i;
 
 // With logins the history ends with the tab or the login, because the next user of the browser may be another role.
 const store = (): Storage => (access.logins ? sessionStorage : localStorage);
-const key = (kind = "history"): string => `${kind} ${access.logins ? access.session?.role : ""}`;
 
 /** history returns the texts that were run, newest first. */
 export function history(): string[] {
-  return JSON.parse(store().getItem(key()) ?? "[]") as string[];
+  return JSON.parse(store().getItem(keptKey("history")) ?? "[]") as string[];
 }
 
 /** remember adds a text to the history, unless it is long or may hold a password. */
 export function remember(text: string): void {
   if (text.length > maxLength || secret.test(text)) return;
-  store().setItem(key(), JSON.stringify([...new Set([text, ...history()])].slice(0, maxEntries)));
+  store().setItem(keptKey("history"), JSON.stringify([...new Set([text, ...history()])].slice(0, maxEntries)));
 }
 
 /** draft returns the text that the editor of this tab had last. */
 export function draft(): string {
-  return sessionStorage.getItem(key("draft")) ?? "";
+  return sessionStorage.getItem(keptKey("draft")) ?? "";
 }
 
 /** withoutSecrets drops each statement that may hold a password, together with the comments before it. */
@@ -35,5 +34,5 @@ function withoutSecrets(text: string): string {
 /** keepDraft keeps the editor's text for a reload, unless it is long. */
 export function keepDraft(text: string): void {
   if (text.length > maxDraft) text = "";
-  sessionStorage.setItem(key("draft"), secret.test(text) ? withoutSecrets(text) : text);
+  sessionStorage.setItem(keptKey("draft"), secret.test(text) ? withoutSecrets(text) : text);
 }

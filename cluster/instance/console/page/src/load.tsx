@@ -4,6 +4,7 @@ import { access, call, inSession, type Size } from "./api";
 import { colourOf } from "./colours";
 import { bytes, clock, cut, messageOf, number } from "./format";
 import { Happened } from "./happened";
+import { TopPartitions } from "./largest";
 import { type Answer, Card, pollTime, Problem, Progress, Table, useAnswer } from "./parts";
 import { gapsOf, happenings, type Past, recorded, recordedSince, watched, withSilent } from "./past";
 import { asked, go, live, type Place, refreshTime, type Span } from "./place";
@@ -13,7 +14,10 @@ import { RangeChoice } from "./range";
 import type { OpenInQuery } from "./statements";
 import type { Moment } from "./vitals";
 
-type Samples = Record<"READS" | "WRITES" | "WRITE_SIZE", { table: string; value: string; count: number }[]>;
+/** Sample is a partition that a sampler has counted. The true count lies between count - error and count. */
+interface Sample { table: string; value: string; count: number; error: number }
+
+type Samples = Record<"READS" | "WRITES" | "WRITE_SIZE", Sample[]>;
 
 function SlowQueries(): VNode {
   const { value, error } = useAnswer(() => inSession<{ at: number; took: number; plan: string; query: string }[]>("slow"), [], pollTime);
@@ -37,16 +41,19 @@ function HotPartitions(): VNode {
     setState({ value, busy: true });
     inSession<Samples>("hot").then((value) => setState({ value }), (e) => setState({ error: messageOf(e) }));
   };
-  const list = (kind: keyof Samples, head: string, show: (n: number) => string, none: string): VNode =>
-    <Table heads={["Table", "Partition", `#${head}`]} none={none} rows={value![kind].map((s) => [s.table, <code>{cut(s.value, 100)}</code>, show(s.count)])} />;
+  const list = (samples: Sample[], head: string, show: (s: Sample) => string, none: string): VNode =>
+    <Table heads={["Table", "Partition", `#${head}`]} none={none} rows={samples.map((s) => [s.table, <code>{cut(s.value, 100)}</code>, show(s)])} />;
+  const range = (s: Sample): string => (s.error ? `${number(s.count - s.error)} to ${number(s.count)}` : number(s.count));
+  const repeated = (samples: Sample[], head: string, done: string): VNode =>
+    list(samples.filter((s) => s.count - s.error > 1), head, range, samples.length ? `No partition stands out among those ${done}.` : `Nothing was ${done}.`);
   return (
     <Card title="Hot partitions" same="nodetool profileload 3000" tools={<button aria-disabled={busy} onClick={sample}>{busy ? "Sampling …" : "Sample for 3 seconds"}</button>}>
       <Problem text={error} />
       {!value ? <p class="faint">A sample shows the partitions with the most reads, the most writes and the largest writes.</p> : (
         <div class="samples">
-          {list("READS", "Reads", number, "Nothing was read.")}
-          {list("WRITES", "Writes", number, "Nothing was written.")}
-          {list("WRITE_SIZE", "Largest write", bytes, "")}
+          {repeated(value.READS, "Reads", "read")}
+          {repeated(value.WRITES, "Writes", "written")}
+          {list(value.WRITE_SIZE, "Largest write", (s) => bytes(s.count), "")}
         </div>
       )}
     </Card>
@@ -128,6 +135,7 @@ export function LoadView({ error, ...props }: Props & { error?: string }): VNode
           ))}
         </Card>
       )}
+      {superuser && <TopPartitions />}
       <h2 class="heading">Only on node {all.find((n) => n.self)?.address}, which serves this page</h2>
       {superuser && <HotPartitions />}
       <div class="pair">

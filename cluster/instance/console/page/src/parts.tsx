@@ -1,22 +1,28 @@
 // What several views are made of.
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { cut, messageOf } from "./format";
+import { kept, keptKey, noAnswer } from "./api";
+import { clock, cut, messageOf } from "./format";
 
 /** pollTime is the pause between two questions of a live view, in milliseconds. */
 export const pollTime = 2000;
 
+/** A live view takes a node for silent after so many milliseconds without an answer. */
+const silentTime = 20_000;
+
 export interface Answer<T> { value?: T; error?: string }
 
-/** useAnswer asks again when the inputs change, and after each pause if there is one. An error keeps the last value. */
+/** useAnswer asks again when the inputs change, and after each pause if there is one. An error keeps the last value, and tells its age. */
 export function useAnswer<T>(ask: () => Promise<T>, inputs: unknown[], pause?: number): Answer<T> {
-  const [answer, setAnswer] = useState<Answer<T>>({});
+  const [answer, setAnswer] = useState<Answer<T> & { at?: number }>({});
   useEffect(() => {
     let wanted = true;
     let timer: number | undefined;
     const round = async (): Promise<void> => {
-      const news = await ask().then((value) => ({ value, error: undefined }), (e) => ({ error: messageOf(e) }));
+      if (pause) timer = window.setTimeout(() => setAnswer((old) => ({ ...old, error: noAnswer })), silentTime);
+      const news = await ask().then((value) => ({ value, at: Date.now(), error: undefined }), (e) => ({ error: messageOf(e) }));
       if (!wanted) return;
+      clearTimeout(timer);
       setAnswer((old) => ({ ...old, ...news }));
       if (pause) timer = window.setTimeout(() => void round(), pause);
     };
@@ -26,7 +32,17 @@ export function useAnswer<T>(ask: () => Promise<T>, inputs: unknown[], pause?: n
       clearTimeout(timer);
     };
   }, inputs);
-  return answer;
+  return answer.error && answer.at ? { ...answer, error: `${answer.error} What is shown is old, from ${clock(answer.at)}.` } : answer;
+}
+
+/** useKept is a state that outlasts its view and a reload. */
+export function useKept<T>(name: string, initial: T): [T, (value: T) => void] {
+  const [key] = useState(keptKey(name));
+  const [value, setValue] = useState(() => kept(key, initial));
+  return [value, (next) => {
+    sessionStorage.setItem(key, JSON.stringify(next));
+    setValue(next);
+  }];
 }
 
 export function Problem({ text }: { text?: string }): VNode | null {

@@ -89,7 +89,7 @@ export function watched(moments: Moment[], only?: string): Column[] {
 
 const tones: Record<string, Happening["tone"]> = { crash: "bad", down: "bad", sick: "bad", start: "good", up: "good", well: "good" };
 
-/** Nodes that tell the same within so many milliseconds mean the same event. */
+/** Nodes that tell the same within so many milliseconds mean the same event, except that each crash is a node's own. */
 const sameTime = 10_000;
 
 export function happenings(nodes: NodePast[]): Happening[] {
@@ -98,7 +98,7 @@ export function happenings(nodes: NodePast[]): Happening[] {
   for (const e of nodes.flatMap((n) => n.events?.map((e) => ({ ...e, address: n.address })) ?? []).sort((a, b) => a.at - b.at)) {
     const key = [e.text, e.subject, e.peer ?? e.cause, e.role, e.lasts].join("\n");
     const same = latest.get(key);
-    if (same && e.at - same.at < sameTime && !same.nodes.includes(e.address)) {
+    if (same && e.kind !== "crash" && e.at - same.at < sameTime && !same.nodes.includes(e.address)) {
       same.nodes = [...same.nodes, e.address].sort();
       same.end &&= Math.max(same.end, e.end ?? 0);
     } else {

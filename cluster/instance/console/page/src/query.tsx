@@ -3,46 +3,41 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { PrismEditor } from "prism-code-editor";
 import { insertText } from "prism-code-editor/utils";
 import { query, textOf } from "./api";
-import { tokens } from "./cql";
 import { Code, openEditor } from "./editor";
 import { count, cut, messageOf, number } from "./format";
-import { draft, history, keepDraft } from "./history";
-import { Card, Problem } from "./parts";
+import { draft, history, keepDraft, remember } from "./history";
+import { Card, Problem, useKept } from "./parts";
 import { Rows } from "./rows";
-import { levels, type Mode, type Order, type Outcome, type Result, run } from "./run";
+import { levels, type Mode, type Order, type Outcome, pageRows, type Result, rowsShown, run } from "./run";
 import { save } from "./save";
 import { Trace } from "./trace";
 import { Tree } from "./tree";
 
-/** Handed is a statement that another view hands over, to be added to the editor. It runs at once only if "run" says so. */
+/** Handed is a statement that another view hands over, to be put into the editor. It runs at once only if "run" says so. */
 export interface Handed { text: string; run: boolean }
 
 /** Work is something that the button Stop can end. */
 type Work = (signal: AbortSignal) => Promise<void>;
 
-/** append puts a statement behind the editor's text unless that ends with it. It selects the statement, so that an unfinished one before it does not run. */
-function append(editor: PrismEditor, statement: string): void {
-  if (!editor.value.endsWith(statement)) {
-    const last = [...tokens(editor.value)].at(-1);
-    if (last && last.text !== ";") insertText(editor, ";", last.end);
-    insertText(editor, (editor.value && !editor.value.endsWith("\n") ? "\n" : "") + statement, editor.value.length);
-  }
-  editor.textarea.setSelectionRange(editor.value.length - statement.length, editor.value.length);
+/** replace makes a statement the editor's only text, so that Run repeats no earlier one. The earlier text moves to the history. */
+function replace(editor: PrismEditor, statement: string): void {
+  if (editor.value.trim()) remember(editor.value);
+  insertText(editor, statement, 0, editor.value.length);
 }
 
 function ResultCard({ result, setResult, start }: { result: Result; setResult: (r: Result) => void; start: (work: Work) => void }): VNode {
   const { statement, pages, shown, ran, took } = result;
   const page = pages[shown]!;
-  const before = pages.slice(0, shown).reduce((sum, p) => sum + p.rows.length, 0);
+  const { rows, before, after } = rowsShown(result);
   const paged = pages[0]!.next !== undefined;
   const described = /^desc/i.test(statement.text) && page.columns.at(-1)?.name === "create_statement";
   const turn = (to: number): void => start(async (signal) => {
     if (to < 0 || (to === pages.length && !page.next)) return;
-    const more = to < pages.length ? [] : [await query({ ...statement, rows: page.page_rows, page: page.next }, signal)];
+    const more = to < pages.length ? [] : [await query({ ...statement, rows: Math.min(page.page_rows, pageRows + 1 - after), page: page.next }, signal)];
     setResult({ ...result, pages: [...pages, ...more], shown: to });
   });
-  let summary = page.columns.length ? count(page.rows.length, "row") : "Done";
-  if (paged) summary = page.rows.length ? `Rows ${number(before + 1)} to ${number(before + page.rows.length)}` : "No more rows";
+  let summary = page.columns.length ? count(rows.length, "row") : "Done";
+  if (paged) summary = rows.length ? `Rows ${number(before + 1)} to ${number(before + rows.length)}` : "No more rows";
   // aria-disabled keeps the keyboard's focus on a button at the last page.
   const tools = (
     <div class="tools">
@@ -58,7 +53,7 @@ function ResultCard({ result, setResult, start }: { result: Result; setResult: (
     <>
       <Card title="Result" tools={tools} same={`CONSISTENCY ${statement.consistency}; ${statement.trace ? "TRACING ON; " : ""}${cut(statement.text, 200)};`}>
         {(shown ? page.warnings : result.warnings)?.map((w) => <p class="warning">{cut(w, 2000)}</p>)}
-        {described ? <Code text={page.rows.map((row) => textOf(row.at(-1))).join("\n\n")} /> : page.columns.length > 0 && <Rows page={page} />}
+        {described ? <Code text={page.rows.map((row) => textOf(row.at(-1))).join("\n\n")} /> : page.columns.length > 0 && <Rows page={page} rows={rows} />}
       </Card>
       {page.trace && <Trace key={page.trace} id={page.trace} />}
     </>
@@ -69,8 +64,8 @@ export function QueryView({ shown, handed }: { shown: boolean; handed?: Handed }
   const container = useRef<HTMLDivElement>(null);
   const editor = useRef<PrismEditor>(null);
   const taken = useRef(handed);
-  const [mode, setMode] = useState<Mode>({ consistency: "ONE", trace: false });
-  const [keyspace, setKeyspace] = useState("");
+  const [mode, setMode] = useKept<Mode>("mode", { consistency: "ONE", trace: false });
+  const [keyspace, setKeyspace] = useKept("keyspace", "");
   const [{ result, note }, setAnswer] = useState<Pick<Outcome, "result" | "note">>({});
   const [changes, setChanges] = useState(0);
   const [error, setError] = useState<string>();
@@ -98,10 +93,8 @@ export function QueryView({ shown, handed }: { shown: boolean; handed?: Handed }
     if (!editor.current) (editor.current = openEditor(container.current!, draft())).on("update", keepDraft);
     editor.current.textarea.focus();
     if (!handed || handed === taken.current) return;
-    append(editor.current, (taken.current = handed).text);
-    if (!handed.run) return;
-    runNow({});
-    editor.current.textarea.selectionStart = editor.current.value.length;
+    replace(editor.current, (taken.current = handed).text);
+    if (handed.run) runNow({});
   }, [shown, handed]);
   const onKey = (e: KeyboardEvent): void => {
     if (e.key !== "Enter" || !(e.ctrlKey || e.metaKey || e.altKey)) return;

@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
-import { type Page, textOf } from "./api";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { type Cell, type Page, textOf } from "./api";
 import { cut, number } from "./format";
 import { Key } from "./parts";
 
@@ -23,14 +23,16 @@ function WholeValue({ name, text, close }: { name: string; text: string; close: 
   );
 }
 
-/** Rows shows a page. keys holds the role of each column of the primary key. */
-export function Rows({ page, brief, keys }: { page: Page; brief?: boolean; keys?: Map<string, string> }): VNode {
+/** Rows shows a page, or the given rows under its columns. keys holds the role of each column of the primary key. */
+export function Rows({ page, rows = page.rows, brief, keys }: { page: Page; rows?: Cell[][]; brief?: boolean; keys?: Map<string, string> }): VNode {
   const length = brief ? briefLength : shownLength;
   const [whole, setWhole] = useState<{ name: string; text: string }>();
   const kinds = page.columns.map((c) => (numeric.test(c.type) ? "number" : undefined));
+  const box = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => void (box.current!.scrollTop = 0), [page]);
   return (
     <>
-      <div class={brief ? "rows brief" : "rows"} tabIndex={0} role="region" aria-label="Rows">
+      <div ref={box} class={brief ? "rows brief" : "rows"} tabIndex={0} role="region" aria-label="Rows">
         <table>
           <thead>
             <tr>
@@ -40,7 +42,7 @@ export function Rows({ page, brief, keys }: { page: Page; brief?: boolean; keys?
             </tr>
           </thead>
           <tbody>
-            {page.rows.map((row) => (
+            {rows.map((row) => (
               <tr>
                 {row.map((cell, i) => {
                   const text = textOf(cell);

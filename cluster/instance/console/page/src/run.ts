@@ -1,11 +1,12 @@
 // Runs statements of the editor, and the two commands of cqlsh that the page takes.
 import type { PrismEditor } from "prism-code-editor";
-import { type Page, query, queryWhole, Refusal, type Statement } from "./api";
-import { isCommand, placeOf, type Span, statementAt, statements, tokens } from "./cql";
+import { type Cell, type Page, query, queryWhole, Refusal, type Statement } from "./api";
+import { isCommand, placeOf, quotesText, type Span, statementAt, statements, tokens } from "./cql";
 import { mark } from "./editor";
 import { remember } from "./history";
 
-const pageRows = 100;
+/** A page shows so many rows. One more is read, because a full answer does not tell whether a row follows. */
+export const pageRows = 100;
 
 export const levels = "ONE TWO THREE QUORUM ALL LOCAL_ONE LOCAL_QUORUM EACH_QUORUM SERIAL LOCAL_SERIAL ANY".split(" ");
 
@@ -20,6 +21,16 @@ export interface Outcome { mode: Mode; result?: Result; note?: string; keyspace?
 
 /** Order says what to run if nothing is selected. prefix is put before each statement. */
 export interface Order { all?: boolean; prefix?: string }
+
+/** rowsShown returns the rows that a result shows, and the number of rows before and after them that it has read. */
+export function rowsShown({ pages, shown }: Result): { rows: Cell[][]; before: number; after: number } {
+  let [before, end, read] = [0, 0, 0];
+  for (const page of pages.slice(0, shown + 1)) {
+    read += page.rows.length;
+    [before, end] = [end, page.next ? Math.min(read, end + pageRows) : read];
+  }
+  return { rows: pages.flatMap((p) => p.rows).slice(before, end), before, after: read - end };
+}
 
 /** obey carries out CONSISTENCY or TRACING, and returns its answer. */
 function obey(command: string, mode: Mode): string {
@@ -53,7 +64,7 @@ export async function run(editor: PrismEditor, { all, prefix = "" }: Order, outc
   const began = performance.now();
   for (const piece of pieces) {
     const added = isCommand(piece.text) || /^explain\b/i.test(piece.text) ? "" : prefix;
-    const statement = { ...outcome.mode, rows: pageRows, text: added + piece.text };
+    const statement = { ...outcome.mode, rows: pageRows + 1, text: added + piece.text };
     try {
       outcome.note = undefined;
       if (isCommand(piece.text)) {
@@ -71,7 +82,9 @@ export async function run(editor: PrismEditor, { all, prefix = "" }: Order, outc
       const inEditor = (at: number): number => part.start + piece.start + Math.max(at - added.length, 0);
       if (editor.value === value) mark(editor, "wrong", { start: inEditor(place.start), end: inEditor(place.end) });
       const lines = value.slice(0, inEditor(place.start)).split("\n");
-      throw new Error(`Line ${lines.length}, column ${lines.at(-1)!.length + 1}: ${e.message.replace(/^line \d+:-?\d+ /, "")}`, { cause: e });
+      const reason = e.message.replace(/^line \d+:-?\d+ /, "");
+      const hint = reason !== e.message && quotesText(statement.text, place) ? "\nA text needs single quotes, as in 'tools'. Double quotes are for names." : "";
+      throw new Error(`Line ${lines.length}, column ${lines.at(-1)!.length + 1}: ${reason}${hint}`, { cause: e });
     }
   }
 }

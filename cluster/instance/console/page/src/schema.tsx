@@ -4,7 +4,7 @@ import { asViewer, call, type CompressionEstimate, lookUp, query, type Size } fr
 import { hasRows, isSystem, type Item, listColumns, listItems, pathOf, type TableColumn } from "./catalog";
 import { Code } from "./editor";
 import { bytes, count, cut, messageOf, number } from "./format";
-import { type Answer, Card, Key, Problem, Table, useAnswer } from "./parts";
+import { type Answer, Card, Key, pollTime, Problem, Table, useAnswer, useKept } from "./parts";
 import { Rows } from "./rows";
 
 const firstRows = 20;
@@ -14,7 +14,7 @@ type OpenInQuery = (statement: string) => void;
 
 function Sizes({ item }: { item: Item }): VNode {
   const whole = item.kind === "keyspace";
-  const { value, error } = useAnswer(() => call<Size[]>("sizes", { keyspace: item.keyspace }), []);
+  const { value, error } = useAnswer(() => call<Size[]>("sizes", { keyspace: item.keyspace }), [], pollTime);
   const sizes = value?.filter((s) => whole || s.table === item.name).sort((a, b) => b.disk + b.memtable - a.disk - a.memtable);
   return (
     <Card title="Size on this node" same={`nodetool tablestats ${item.keyspace}${whole ? "" : `.${item.name}`}`}>
@@ -30,6 +30,16 @@ function Sizes({ item }: { item: Item }): VNode {
   );
 }
 
+/** estimateRows compares the size of all of a table's files now with their size under each compressor. */
+function estimateRows({ stored, other, compressors, class: chosen }: CompressionEstimate): string[][] {
+  if (compressors.length === 0) return [];
+  const sizes = (data: number): string[] => [bytes(data + other), `${Math.round((100 * (data + other)) / (stored + other))} %`, data < stored ? bytes(stored - data) : "–"];
+  return [
+    ["As it is now", ...sizes(stored), "–"],
+    ...compressors.map((c) => [c.class + (c.class === chosen ? " (in use)" : ""), ...sizes(c.bytes), `${number(c.decode_micros)} µs`]),
+  ];
+}
+
 /** Compression samples the table only on demand, because that takes a processor for a moment. */
 function Compression({ item }: { item: Item }): VNode {
   const [{ value, error, busy }, setState] = useState<Answer<CompressionEstimate> & { busy?: boolean }>({});
@@ -43,9 +53,8 @@ function Compression({ item }: { item: Item }): VNode {
     <Card title="Compression" same={`nodetool estimatecompression ${item.keyspace} ${item.name}`}
       tools={<button aria-disabled={busy} onClick={estimate}>{busy ? "Sampling …" : "Estimate"}</button>}>
       <Problem text={error} />
-      {!value ? <p class="faint">A sample shows what each compressor would make of this table. It changes nothing.</p> : (
-        <Table heads={["Compressor", "#Data size", "#Of now", "#Decoding 16 KiB"]} none="The table has no SSTables on this node."
-          rows={value.compressors.map((c) => [c.class, bytes(c.bytes), `${Math.round((100 * c.bytes) / Math.max(value.stored, 1))} %`, `${number(c.decode_micros)} µs`])} />
+      {!value ? <p class="faint">A sample shows what each compressor would make of this table. It changes no data.</p> : (
+        <Table heads={["Compressor", "#On disk", "#Of now", "#Saves", "#Decoding 16 KiB"]} none="The table has no data on this node." rows={estimateRows(value)} />
       )}
     </Card>
   );
@@ -91,8 +100,8 @@ function TableDetails({ item, openInQuery }: { item: Item; openInQuery: OpenInQu
         <Definition item={item} />
       </div>
       <FirstRows item={item} columns={columns} />
-      <Sizes item={item} />
-      <Compression item={item} />
+      {!item.virtual && <Sizes item={item} />}
+      {!item.virtual && <Compression item={item} />}
     </div>
   );
 }
@@ -104,14 +113,15 @@ function Details({ item, openInQuery }: { item: Item; openInQuery: OpenInQuery }
 
 export function SchemaView({ openInQuery }: { openInQuery: OpenInQuery }): VNode {
   const { value: items, error } = useAnswer(listItems, []);
-  const [filter, setFilter] = useState("");
-  const [withSystem, setWithSystem] = useState<boolean>();
-  const [chosen, setChosen] = useState<string>();
+  const [filter, setFilter] = useKept("filter", "");
+  const [withSystem, setWithSystem] = useKept<boolean | null>("system keyspaces", null);
+  const [chosen, setChosen] = useKept("item", "");
   const system = withSystem ?? items?.every((i) => isSystem(i.keyspace)) ?? false;
   const listed = useMemo(
     () => items?.filter((i) => (system || !isSystem(i.keyspace)) && `${i.keyspace}.${i.name}`.toLowerCase().includes(filter.toLowerCase())) ?? [],
     [items, filter, system],
   );
+  const gone = chosen && items?.every((i) => i.id !== chosen);
   const item = listed.find((i) => i.id === chosen) ?? listed.find((i) => i.kind === "table") ?? listed[0];
   // The details wait a moment, so that a held arrow key reads no tables.
   const [shown, setShown] = useState<Item>();
@@ -132,6 +142,7 @@ export function SchemaView({ openInQuery }: { openInQuery: OpenInQuery }): VNode
           ))}
         </select>
         <label><input type="checkbox" checked={system} onChange={(e) => setWithSystem(e.currentTarget.checked)} /> System keyspaces</label>
+        {gone && <p class="warning" role="status">{cut(chosen, 200)} no longer exists.</p>}
       </div>
       {shown ? <Details key={shown.id} item={shown} openInQuery={openInQuery} /> : !item && <p class="faint">No name matches the filter.</p>}
     </div>

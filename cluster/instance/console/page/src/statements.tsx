@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { asViewer } from "./api";
 import { isSystem } from "./catalog";
 import { count, errorName, micros, number, period, short } from "./format";
-import { type Answer, Card, Problem, Right, useAnswer } from "./parts";
+import { type Answer, Card, Problem, Right, useAnswer, useKept } from "./parts";
 import type { Asked } from "./past";
 import { asked, link, type Place, refreshTime, type Span } from "./place";
 import { RangeChoice } from "./range";
@@ -67,8 +67,9 @@ function Share({ of, among, figure }: { of: Costed; among: Costed[]; figure: Fig
 
 /** Costliest lists the costliest and the failing statements of a range of time, beside the plots. */
 export function Costliest({ place, openInQuery }: { place: Place; openInQuery: OpenInQuery }): VNode {
-  const { value, error } = useStatements(place.selected ?? place.range, 5);
-  const all = value?.statements.filter((s) => s.id !== "0").concat(value.failing ?? []);
+  const { value, error } = useStatements(place.selected ?? place.range, 50); // most may be look-ups
+  const ranked = value?.statements.concat(value.failing ?? []).filter((s) => s.id !== "0" && !isLookUp(s));
+  const all = ranked?.filter((s, i) => i < 5 || s.errors > 0).slice(0, 15);
   return (
     <div class="costliest">
       <Problem text={error} />
@@ -98,9 +99,9 @@ function isLookUp({ statement, errors, advice }: Costed): boolean {
 }
 
 export function StatementsView({ place, openInQuery }: { place: Place; openInQuery: OpenInQuery }): VNode {
-  const [order, setOrder] = useState<Figure>("total_micros");
-  const [search, setSearch] = useState("");
-  const [totals, setTotals] = useState(false);
+  const [order, setOrder] = useKept<Figure>("order", "total_micros");
+  const [search, setSearch] = useKept("search", "");
+  const [totals, setTotals] = useKept("totals", false);
   const [withLookUps, setWithLookUps] = useState(false);
   const range = place.selected ?? place.range;
   const { value, error } = useStatements(totals ? undefined : range, 1000);

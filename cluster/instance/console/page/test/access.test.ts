@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { card, cells, eventually, freePort, run, saved, show, Site } from "./site";
+import { card, cells, eventually, freePort, run, saved, show, Site, tier3 } from "./site";
 
 let site: Site;
 
@@ -118,6 +118,23 @@ test("a role sees what it may, and no more", async () => {
   assert.deepEqual(await cells(card(page, "Result")), [["ann", "123456"]]);
   await show(page, "Cluster");
   await card(page, "Checklist for production").getByText("The role cassandra still has the password").waitFor();
+  await page.close();
+});
+
+tier3("after a login has ended, the page asks for it again and goes on where it was", async () => {
+  const page = await site.visit();
+  await logIn(page, "clerk");
+  await run(page, "USE ks");
+  // The node ends an idle session in the same way.
+  const { key } = await page.evaluate(() => JSON.parse(sessionStorage.getItem("session")!) as { key: string });
+  await page.request.post(`${site.url(1)}console/logout`, { data: {}, headers: { "Console-Session": key } });
+  await page.getByLabel("Statements").fill("SELECT name FROM people");
+  await page.keyboard.press("Control+Enter");
+  await logIn(page, "clerk");
+  await page.getByText("Keyspace ks").waitFor();
+  await eventually(async () => assert.equal(await page.getByLabel("Statements").inputValue(), "SELECT name FROM people"));
+  await page.getByRole("button", { name: "Run", exact: true }).click();
+  await card(page, "Result").getByText("ann").waitFor();
   await page.close();
 });
 

@@ -69,7 +69,7 @@ test("the schema has the CQL, the rows and the sizes that cqlsh and nodetool tel
   await eventually(async () => assert.deepEqual((await cells(card(page, "Size on this node")))[0]?.slice(0, 3), ["items", stat("Space used \\(live\\)"), stat("SSTable count")]));
   await site.nodetool(1, "flush shop items");
   await card(page, "Compression").getByRole("button", { name: "Estimate" }).click();
-  await eventually(async () => assert.deepEqual((await cells(card(page, "Compression"))).map((row) => row[0]), ["LZ4Compressor", "ZstdCompressor", "ColumnCompressor"]));
+  await eventually(async () => assert.deepEqual((await cells(card(page, "Compression"))).map((row) => row[0]), ["As it is now", "LZ4Compressor (in use)", "ZstdCompressor", "ColumnCompressor"]));
 });
 
 test("a result comes in pages, and is saved whole", async () => {

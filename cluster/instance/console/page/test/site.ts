@@ -6,6 +6,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
@@ -14,6 +15,11 @@ const program = process.env.HELENUS_BIN ?? assert.fail("HELENUS_BIN is not set: 
 const patience = 60_000;
 /** No process outlives so many milliseconds. */
 const lifetime = 10 * 60_000;
+
+/** tier3 declares a test that costs too much for CI. The campaign console-incidents runs it. */
+export function tier3(name: string, body: () => Promise<void>): void {
+  if (process.env.TEST_TIER === "3") void test(name, body);
+}
 
 /** eventually repeats check until it passes, or until patience ends. */
 export async function eventually(check: () => unknown): Promise<void> {
@@ -91,13 +97,13 @@ export class Site {
   }
 
   /** start starts a node. ready waits until it serves clients. */
-  start(n: number, env: Record<string, string> = {}): void {
+  start(n: number, env: Record<string, string> = {}, ...flags: string[]): void {
     const host = this.host(n);
     rmSync(join(this.dir, `ready${n}`), { force: true });
     this.nodes.set(n, this.background([
       "start", `--data-dir=${join(this.dir, `${n}`)}`, `--ready-file=${join(this.dir, `ready${n}`)}`, `--seeds=${this.host(1)}:${this.ports.peers}`, `--rack=r${n % 3}`,
       `--listen-address=${host}`, `--internode-address=${host}`, `--admin-address=${host}`, "--memory-limit=1GB",
-      `--port=${this.ports.cql}`, `--internode-port=${this.ports.peers}`, `--admin-port=${this.ports.admin}`,
+      `--port=${this.ports.cql}`, `--internode-port=${this.ports.peers}`, `--admin-port=${this.ports.admin}`, ...flags,
     ], env));
   }
 

@@ -2,17 +2,18 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import type { Locator, Page } from "playwright-core";
-import { card, cells, eventually, marked, run, show, Site } from "./site";
+import { card, cells, eventually, marked, run, show, Site, tier3 } from "./site";
 
 let site: Site;
 let page: Page;
 let editor: Locator;
 
+const settings = { HELENUS_CQL_DIALECT: "6.0", HELENUS_WRITE_REQUEST_TIMEOUT: "20s", HELENUS_READ_REQUEST_TIMEOUT: "20s", HELENUS_RANGE_REQUEST_TIMEOUT: "20s" };
 const long = "0123456789".repeat(10);
 
 before(async () => {
   site = await Site.open();
-  site.start(1, { HELENUS_CQL_DIALECT: "6.0", HELENUS_WRITE_REQUEST_TIMEOUT: "20s", HELENUS_READ_REQUEST_TIMEOUT: "20s", HELENUS_RANGE_REQUEST_TIMEOUT: "20s" });
+  site.start(1, settings);
   await site.ready(1);
   await site.cqlsh(`CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
     CREATE TABLE ks.log (z int, a int, at int, owner text static, "Body" text, PRIMARY KEY ((z, a), at)) WITH CLUSTERING ORDER BY (at DESC);
@@ -141,14 +142,112 @@ test("a table begins with its definition, marks its keys and cuts long values", 
   await page.keyboard.press("Escape");
 });
 
-test("one click opens a table in Query, and runs nothing else", async () => {
+test("one click opens a table in Query, and Run then runs nothing else", async () => {
   await show(page, "Query");
-  await editor.fill("TRUNCATE ks.log -- no semicolon");
-  for (let click = 0; click < 2; click++) {
-    await show(page, "Schema");
-    await page.getByRole("listbox").selectOption("TABLE ks.log");
-    await card(page, "Columns of log").getByRole("button", { name: "Open in Query" }).click();
-    await card(page, "Result").getByText(long).waitFor();
-    assert.equal(await editor.inputValue(), "TRUNCATE ks.log; -- no semicolon\nSELECT * FROM ks.log;");
+  await run(page, "UPDATE ks.t SET v = 'first' WHERE k = 9");
+  await site.cqlsh("UPDATE ks.t SET v = 'second' WHERE k = 9;");
+  await editor.fill(`${await editor.inputValue()}; TRUNCATE ks.log`);
+  await show(page, "Schema");
+  await card(page, "Columns of log").getByRole("button", { name: "Open in Query" }).click();
+  await card(page, "Result").getByText(long).waitFor();
+  assert.equal(await editor.inputValue(), "SELECT * FROM ks.log;");
+  await Promise.all([page.waitForResponse((r) => r.url().endsWith("/query") && r.request().postData()!.includes("FROM ks.log")), page.keyboard.press("Alt+Enter")]);
+  assert.deepEqual(await site.select("SELECT k, v FROM ks.t"), [["9", "second"]]);
+  assert.equal(await page.locator(".history button", { hasText: "k = 9; TRUNCATE ks.log" }).count(), 1);
+});
+
+test("Next shows the next page from its first row, and is offered only if a row follows", async () => {
+  await site.cqlsh(`CREATE TABLE ks.paged (k int, c int, PRIMARY KEY (k, c));
+    BEGIN UNLOGGED BATCH ${Array.from({ length: 201 }, (_, c) => `INSERT INTO ks.paged (k, c) VALUES (0, ${c + 1});`).join("")} APPLY BATCH;`);
+  const [next, rows] = [page.getByRole("button", { name: "Next" }), card(page, "Rows")];
+  await run(page, "SELECT c FROM ks.paged WHERE k = 0 AND c <= 100");
+  await page.getByText("100 rows").waitFor();
+  assert.equal(await next.count(), 0);
+  for (const last of [200, 201]) {
+    await run(page, `SELECT c FROM ks.paged WHERE k = 0 AND c <= ${last}`);
+    for (let first = 1; first <= last; first += 100) {
+      const end = Math.min(first + 99, last);
+      await page.getByText(`Rows ${first} to ${end}`).waitFor();
+      assert.equal(await rows.evaluate((e) => e.scrollTop), 0);
+      assert.deepEqual((await cells(rows)).flat(), Array.from({ length: end - first + 1 }, (_, i) => `${first + i}`));
+      await page.getByRole("button", { name: "Stop" }).waitFor({ state: "detached" });
+      assert.equal(await next.getAttribute("aria-disabled"), `${end === last}`);
+      await rows.evaluate((e) => (e.scrollTop = e.scrollHeight));
+      if (end < last) await next.click();
+    }
   }
+});
+
+test("a text in double quotes gets a hint, and a name does not", async () => {
+  for (const [text, hinted] of [
+    [`SELECT * FROM ks.t WHERE v = "tools"`, true], [`UPDATE ks.t SET v = "tools" WHERE k = 1`, true], [`INSERT INTO ks.t (k, v) VALUES (1, "tools")`, true],
+    [`SELECT z, "Body" FORM ks.log`, false], [`SELECT "Body" FROM ks.log WHER z = 1`, false],
+  ] as const) {
+    await run(page, text);
+    assert.equal((await page.getByRole("alert").innerText()).includes("single quotes"), hinted, text);
+  }
+});
+
+test("a fresh table gets an estimate of its size on disk, and a virtual table offers none", async () => {
+  await show(page, "Schema");
+  await page.getByRole("listbox").selectOption("TABLE ks.paged");
+  await card(page, "Columns of paged").waitFor();
+  await page.getByRole("button", { name: "Estimate" }).click();
+  await card(page, "Compression").getByText("LZ4Compressor (in use)").waitFor();
+  const [now] = await cells(card(page, "Compression"));
+  await eventually(async () => assert.deepEqual(now!.slice(0, 3), ["As it is now", (await cells(card(page, "Size on this node")))[0]![1], "100 %"]));
+  await page.getByLabel("System keyspaces").check();
+  await page.getByRole("listbox").selectOption("TABLE system_views.caches");
+  await card(page, "Columns of caches").waitFor();
+  assert.equal(await card(page, "Compression").count(), 0);
+  assert.equal((await page.request.post(`${site.url(1)}console/compression`, { data: { keyspace: "system_views", table: "caches" } })).status(), 400);
+});
+
+tier3("the views keep their choices over a reload", async () => {
+  await page.getByRole("listbox").selectOption("TABLE ks.paged");
+  await show(page, "Statements");
+  await page.getByLabel("Totals since the nodes started").check();
+  await page.getByLabel("Search").fill("paged");
+  await page.getByRole("button", { name: "Calls" }).click();
+  await show(page, "Query");
+  await page.getByLabel("Consistency").selectOption("ALL");
+  await page.reload();
+  assert.equal(await page.getByLabel("Consistency").inputValue(), "ALL");
+  await show(page, "Statements");
+  assert.deepEqual([await page.getByLabel("Search").inputValue(), await page.locator("[aria-sort]").innerText()], ["paged", "Calls"]);
+  await show(page, "Schema");
+  await card(page, "Columns of paged").waitFor();
+  await show(page, "Query");
+  await run(page, "DROP TABLE ks.paged");
+  await show(page, "Schema");
+  await page.getByText("TABLE ks.paged no longer exists.").waitFor();
+});
+
+tier3("no partition is hot while each is written once", async () => {
+  await show(page, "Load");
+  const sample = page.getByRole("button", { name: "Sample for" });
+  await eventually(async () => {
+    await sample.click();
+    await site.cqlsh(`BEGIN UNLOGGED BATCH ${Array.from({ length: 600 }, (_, k) => `INSERT INTO ks.t (k) VALUES (${k + 10});`).join("")} APPLY BATCH;`);
+    await sample.waitFor();
+    assert.match(await card(page, "Hot partitions").innerText(), /No partition stands out among those written/);
+  });
+});
+
+tier3("a killed node is shown as unknown, and a statement finds its keyspace after the restart", async () => {
+  await show(page, "Query");
+  await run(page, "USE ks");
+  await show(page, "Cluster");
+  await page.getByRole("img", { name: "1 of 1 nodes up" }).waitFor();
+  await site.kill(1);
+  await page.getByRole("img", { name: "? of 1 nodes up" }).waitFor();
+  assert.equal(await page.locator(".node .state").innerText(), "unknown");
+  assert.match(await page.getByRole("alert").first().innerText(), /^The node does not answer. What is shown is old, from [\d:]+\.$/);
+  site.start(1, settings);
+  await site.ready(1);
+  await page.getByRole("img", { name: "1 of 1 nodes up" }).waitFor();
+  await show(page, "Query");
+  await run(page, "SELECT owner FROM log");
+  assert.deepEqual(await cells(card(page, "Result")), [["ann"]]);
+  assert.deepEqual(site.errors.splice(0).filter((e) => !e.includes("net::ERR_")), []);
 });
