@@ -103,6 +103,13 @@ campaigns:
     seeds: 10000
     tests: [storage TestViewsEqualTheirTable]
 
+  - name: view-checks
+    shows: In histories beyond the limits of views, a comparison finds each difference, and a rebuild removes it.
+    takes: 10 minutes
+    schedule: nightly
+    seeds: 3000
+    tests: [storage TestViewsAreMended]
+
   - name: indexes
     shows: Through 100,000 operations and 5,000 power cuts, indexes give what filtering gives.
     takes: minutes
@@ -296,6 +303,8 @@ campaigns:
         $MAKE --no-print-directory ".cache/helenus-$commit"
         EARLIER_BIN=$PWD/.cache/helenus-$commit integration/feeds/run.sh || code=1
       done
+      $MAKE --no-print-directory .cache/helenus-1e454242 # the last release without the relay of nodetool --all-nodes
+      EARLIER_BIN=$PWD/.cache/helenus-1e454242 $GO -C integration test -tags outside ./ring -run TestAllNodesBesideEarlier -count=1 -v || code=1
       exit $code
 
   - name: small
@@ -335,16 +344,16 @@ campaigns:
     run: $GO -C integration run ./bench -instructions $BENCHFLAGS "$HELENUS_BIN"
 
   - name: console-incidents
-    shows: The web console reveals six staged incidents. SCREENSHOTS=FOLDER keeps pictures.
+    shows: The web console reveals six staged incidents, and gets over reloads, restarts and ended logins. SCREENSHOTS=FOLDER keeps pictures.
     needs: Node.js and chromium
-    takes: 6 minutes
+    takes: 8 minutes
     schedule: weekly
     make: cluster/instance/console/page/node_modules
     run: |
       export HELENUS_BIN=$PWD/bin/helenus-faults
       CGO_ENABLED=0 $GO build -trimpath -tags faults -o "$HELENUS_BIN" ./cmd/helenus
       cd cluster/instance/console/page
-      npx tsx --test --test-concurrency=1 --test-reporter=spec test/incidents.ts test/outage.ts
+      TEST_TIER=3 npx tsx --test --test-concurrency=1 --test-reporter=spec test/incidents.ts test/outage.ts test/access.test.ts test/history.test.ts test/workbench.test.ts
 
   # Comparisons with a real Cassandra
 
@@ -472,7 +481,7 @@ campaigns:
     run: TUTORIAL=whole $GO -C integration test ./pages -run TestPages/tutorial -count=1 -timeout 30m -v
 
   - name: bulk
-    shows: Random tables come back from unload and load, odd values are kept or rejected, and files go to and from DuckDB, pyarrow, pandas and Spark.
+    shows: Random tables come back from unload and load, odd values are kept or rejected, changes of many rows race with an application, and files go to and from DuckDB, pyarrow, pandas and Spark.
     needs: Python 3 and Java
     takes: 15 minutes
     schedule: weekly
@@ -785,13 +794,15 @@ benchmarks:
     run: integration/cqlsh/run.sh -copy 1000000
 
   - name: bulk
-    shows: load and unload move two million rows beside COPY of the real cqlsh, and twenty million alone.
+    shows: load and unload move two million rows beside COPY of the real cqlsh, and twenty million alone. update, delete, copy, diff and revert run beside them.
     needs: Python 3
     takes: minutes
     make: build
     run: |
       integration/cqlsh/run.sh -bulk 2000000
       integration/cqlsh/run.sh -bulk 20000000 -python ''
+      integration/cqlsh/run.sh -many 10000
+      integration/cqlsh/run.sh -many 2000000
 
   - name: compressors
     shows: ColumnCompressor runs beside LZ4 and Zstd in lookups with and without the cache, and in the rewrite of an SSTable.

@@ -21,6 +21,8 @@ type Hooks struct {
 	// returned true, the memtables have been flushed first. If Discard returns an error, a truncation fails, and a drop goes ahead but
 	// keeps the files.
 	Discard func(table *schema.Table, files []*table.File, dropped bool) error
+	// Rebuilt is called before ReplaceView discards a view's old SSTables. If it returns an error, they stay.
+	Rebuilt func(view *schema.Table, old []*table.File) error
 	// SaveDropped is called by Replay before it deletes the files of a dropped table, if the Discard hook was never called for that table.
 	SaveDropped folder.Saver
 	// Bringing is called before SSTables from an import or a restore are added to a table. The engine syncs the commit log after the hook

@@ -29,7 +29,7 @@ import (
 func TestViewsEqualTheirTable(t *testing.T) {
 	steps, histories := map[string]int{}, 0
 	for seed := range harness.Seeds(t, harness.ByTier(10, 40, 1000)) {
-		h := newViewHistory(t, seed)
+		h := newViewHistory(t, seed, false)
 		for range 60 {
 			steps[h.step()]++
 			h.check(h.e)
@@ -65,10 +65,12 @@ type viewHistory struct {
 
 	// In a shuffled history, timestamps tie and go back by up to three seconds. The other flags describe the engine.
 	shuffled, crowded, archived bool
-	maxDerived                  int
-	rows                        int // in a partition
-	start, writes               int64
-	now                         atomic.Int64
+	// An unruly history also takes the steps that the manual lists as limits of views.
+	unruly        bool
+	maxDerived    int
+	rows          int // in a partition
+	start, writes int64
+	now           atomic.Int64
 
 	// strike, unless nil, is called before view updates are routed.
 	strike   atomic.Pointer[func()]
@@ -76,10 +78,11 @@ type viewHistory struct {
 	segments []string
 }
 
-func newViewHistory(t *testing.T, seed uint64) *viewHistory {
+func newViewHistory(t *testing.T, seed uint64, unruly bool) *viewHistory {
 	r := rand.New(rand.NewPCG(seed, 0))
 	h := &viewHistory{t: t, r: r, fs: vfs.NewMem(), start: 1_700_000_000, shuffled: r.IntN(2) == 0, crowded: r.IntN(4) == 0,
 		archived: r.IntN(4) == 0, maxDerived: []int{0, 1, 100}[r.IntN(3)], rows: 1 + r.IntN(4)}
+	h.unruly = unruly
 	h.now.Store(h.start)
 	number := func(name string) col { return col{name, schema.Regular, types.TInt, false} }
 	b := newTable("base", col{"p", schema.PartitionKey, types.TInt, false}, col{"c", schema.Clustering, types.TInt, r.IntN(2) == 0},
@@ -91,7 +94,7 @@ func newViewHistory(t *testing.T, seed uint64) *viewHistory {
 		viewOf(b, "turned", 2, "c", "p", "v", "w", "x", "s"), viewOf(b, "by_v", 3, "v", "p", "c", "w", "x", "s"),
 		viewOf(b, "some_by_v", 3, "v", "p", "c", "w"), filtered,
 	}
-	if !h.shuffled { // these views are exact only if the timestamps of a row ascend
+	if !h.shuffled || unruly { // these views are exact only if the timestamps of a row ascend
 		b.Views = append(b.Views, viewOf(b, "some", 2, "c", "p", "v"), viewOf(b, "keys", 2, "c", "p"))
 	}
 	h.base, h.tables = b, append([]*schema.Table{b}, b.Views...)
@@ -134,13 +137,16 @@ func (h *viewHistory) note(format string, args ...any) {
 	h.log = append(h.log, fmt.Sprint(h.now.Load()-h.start, "s: ")+fmt.Sprintf(format, args...))
 }
 
-// timestamp draws the timestamp of a write. Writes with a TTL never tie, because compaction could change their winner in the table too.
+// timestamp draws the timestamp of a write. Writes with a TTL tie only in an unruly history, because compaction could change their winner in
+// the table too.
 func (h *viewHistory) timestamp(ttl int32) int64 {
 	h.writes += 2
 	switch now := h.now.Load(); {
 	case !h.shuffled:
 		return now*1e6 + h.writes
-	case ttl > 0:
+	case h.unruly && h.r.IntN(8) == 0: // older than purged tombstones
+		return (now - h.r.Int64N(10*historyGrace)) * 1e6
+	case ttl > 0 && !h.unruly:
 		return (now-h.r.Int64N(4))*1e6 + 10 + h.writes
 	default:
 		return (now-h.r.Int64N(4))*1e6 + h.r.Int64N(2)
@@ -370,12 +376,19 @@ func project(view *schema.Table, rows []shownRow) (out []string) {
 	return out
 }
 
+// difference describes how a view differs from its table, or returns "".
+func (h *viewHistory) difference(e *Engine, v *schema.Table) string {
+	shown := h.read(e, v)
+	if got, want := project(v, shown), project(v, h.read(e, h.base)); !slices.Equal(got, want) || len(got) != len(shown) {
+		return fmt.Sprintf("The view %s has\n%s\nand not\n%s", v.Name, strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+	return ""
+}
+
 func (h *viewHistory) check(e *Engine) {
-	rows := h.read(e, h.base)
 	for _, v := range h.base.Views {
-		shown := h.read(e, v)
-		if got, want := project(v, shown), project(v, rows); !slices.Equal(got, want) || len(got) != len(shown) {
-			h.t.Fatalf("%s\nThe view %s has\n%s\nand not\n%s", strings.Join(h.log, "\n"), v.Name, strings.Join(got, "\n"), strings.Join(want, "\n"))
+		if text := h.difference(e, v); text != "" {
+			h.t.Fatalf("%s\n%s", strings.Join(h.log, "\n"), text)
 		}
 	}
 }

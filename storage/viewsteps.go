@@ -156,7 +156,7 @@ func (e *Engine) loadIntents() error {
 		return nil
 	}
 	return e.intents.Load(lookup, func(err error) {
-		e.opts.Log.Error("The record of an interrupted write is damaged, so materialized views may differ from their table. Drop and create them",
+		e.opts.Log.Error("The record of an interrupted write is damaged, so materialized views may differ from their table. Run nodetool checkviews",
 			slog.Any("reason", err))
 	})
 }

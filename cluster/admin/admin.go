@@ -4,7 +4,7 @@
 // To call a verb, a client posts the arguments as a JSON object to /v1/NAME. The answer is also a JSON object. GET /v1/ lists the verbs.
 // An error has the form {"error": text, "kind": kind}, where kind is one of the Kind constants.
 //
-// gate.go decides who may call verbs, and console.go decides who may use the web console.
+// gate.go decides who may call verbs, and console.go decides who may use the web console. relay.go passes calls on to other nodes.
 //
 // Within this module, the package may import only cluster/ring, packages of cql, storage/cdc, and small utilities. Source:
 // org.apache.cassandra.tools.NodeProbe, service.StorageServiceMBean.
@@ -108,7 +108,7 @@ type Options struct {
 	// TLS says that the listener also accepts TLS connections. OnlyTLS refuses unencrypted requests, except for /metrics, /health and
 	// /ready.
 	TLS, OnlyTLS bool
-	// TokenTLS says that the listener also accepts TLS connections, with the result of TokenCertificates.
+	// TokenTLS says that the listener also accepts TLS connections, with the result of RandomCertificates.
 	TokenTLS bool
 	Log      *slog.Logger
 	// Extra holds the handlers for verbs that the node itself does not implement, such as the verbs for guardrails and logins.
@@ -117,17 +117,22 @@ type Options struct {
 	Monitor http.Handler
 	// Console serves the web console. It is nil if the console is turned off.
 	Console Console
+	// Peers lets the endpoint relay calls to other nodes. It may be nil.
+	Peers Peers
+	// GuardedPeers says that all connections between nodes are encrypted, and that each peer has shown a secret or a certificate.
+	GuardedPeers bool
 }
 
 // Server is the endpoint of one node.
 type Server struct {
-	node     any
-	verbs    map[string]Handler
-	opts     Options
-	http     *http.Server
-	stop     context.CancelFunc
-	base     context.Context
-	requests chan struct{}
+	node  any
+	verbs map[string]Handler
+	opts  Options
+	http  *http.Server
+	stop  context.CancelFunc
+	base  context.Context
+	// These channels limit the concurrent requests for this node and for other nodes.
+	requests, relays chan struct{}
 	// The field "desk" is a Unix socket that hands out a secret to root and to the user that runs the node. The secret replaces a login
 	// (see pass.go). The field is set before the first request, and is nil if the endpoint offers no such secret.
 	desk *desk
@@ -140,7 +145,7 @@ type Server struct {
 // has an interface, such as Repairer, and the node must implement all these interfaces. Alternatively, the node may be a value of type
 // Parts, whose elements implement the interfaces.
 func New(node any, o Options) *Server {
-	s := &Server{node: node, opts: o, requests: make(chan struct{}, maxRequests), verbs: map[string]Handler{}}
+	s := &Server{node: node, opts: o, requests: make(chan struct{}, maxRequests), relays: make(chan struct{}, maxRelays), verbs: map[string]Handler{}}
 	for _, v := range Specs {
 		if v.onNode != nil {
 			s.verbs[v.Name] = v.onNode(node)
@@ -200,12 +205,22 @@ func (s *Server) Close(ctx context.Context) error {
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if s.serveConsole(w, r) {
+	from := s.originOf(r)
+	if !from.isRelayed() && (s.serveConsole(w, r) || s.serveProof(w, r)) {
 		return
 	}
+	target, slots := "", s.requests
+	if host, path := cutTarget(r.URL.Path); host != "" && !from.isRelayed() {
+		r = r.Clone(r.Context())
+		target, r.URL.Path, r.URL.RawPath = host, path, ""
+	}
+	forwards := target != "" && (s.opts.Peers == nil || !s.opts.Peers.IsSelf(target))
+	if forwards {
+		slots = s.relays
+	}
 	select {
-	case s.requests <- struct{}{}:
-		defer func() { <-s.requests }()
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
 	default:
 		s.refuse(w, http.StatusServiceUnavailable, &Error{KindFailed, "too many admin requests at a time"})
 		return
@@ -215,15 +230,25 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	} else if s.opts.TokenTLS {
 		w.Header().Set("Upgrade", UpgradeTokenTLS)
 	}
-	if s.desk != nil {
+	if !from.isRelayed() && s.desk != nil {
 		w.Header().Set(DeskHeader, s.desk.name)
 	}
-	role, status, err := s.admit(r)
+	role, status, err := s.admit(r, from)
 	if err != nil {
 		if status == http.StatusUnauthorized {
 			w.Header().Set("WWW-Authenticate", `Basic realm="helenus"`)
 		}
 		s.refuse(w, status, &Error{KindDenied, err.Error()})
+		return
+	}
+	// A call for this node by way of the relay has the same limits, so that a command for all nodes does the same on each.
+	byRelay := target != "" || from.isRelayed()
+	if byRelay && !s.isRelayed(r) {
+		s.refuse(w, http.StatusForbidden, &Error{KindDenied, r.URL.Path + " is not relayed between nodes"})
+		return
+	}
+	if forwards {
+		s.forward(w, r, target, from)
 		return
 	}
 	if s.route(w, r) {
@@ -257,10 +282,17 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, http.StatusRequestEntityTooLarge, &Error{KindArgument, err.Error()})
 		return
 	}
+	if byRelay && mayNamePaths(v.Spec, body) {
+		s.refuse(w, http.StatusForbidden, &Error{KindDenied, "paths and commands are not relayed between nodes"})
+		return
+	}
 	began := time.Now()
 	result, err := s.call(r.Context(), v, body)
 	if v.traits&logged != 0 {
-		attrs := []any{slog.String("verb", name), slog.String("client", r.RemoteAddr), slog.Int64("took_ms", time.Since(began).Milliseconds())}
+		attrs := []any{slog.String("verb", name), slog.String("client", from.Address.String()), slog.Int64("took_ms", time.Since(began).Milliseconds())}
+		if from.isRelayed() {
+			attrs = append(attrs, slog.String("relayed_by", from.relay.String()))
+		}
 		outcome := "ended"
 		if err != nil {
 			outcome = "failed"

@@ -52,7 +52,11 @@ var (
 type CompressionEstimate struct {
 	Uncompressed int64 `json:"uncompressed"`
 	Stored       int64 `json:"stored"`
-	// Compressors is empty if the table has no SSTables.
+	// Other is the size of the files beside the data, such as indexes and filters. No compressor changes it.
+	Other int64 `json:"other"`
+	// Class is the compressor that the table has now, or "" if it has none.
+	Class string `json:"class"`
+	// Compressors is empty if the table has no data.
 	Compressors []CompressorEstimate `json:"compressors"`
 }
 

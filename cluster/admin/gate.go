@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/subtle"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"mime"
@@ -28,9 +29,40 @@ func withCaller(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, callerKey{}, &caller{c})
 }
 
-func (c *caller) encrypted() bool {
-	t, ok := c.conn.(interface{ ConnectionState() tls.ConnectionState })
-	return ok && t.ConnectionState().HandshakeComplete
+func (c *caller) encrypted() bool { return c.state().HandshakeComplete }
+
+// state returns the zero value for a connection without TLS.
+func (c *caller) state() tls.ConnectionState {
+	if t, ok := c.conn.(interface{ ConnectionState() tls.ConnectionState }); ok {
+		return t.ConnectionState()
+	}
+	return tls.ConnectionState{}
+}
+
+// origin describes the caller of a request. A node that relays the request sends the exported fields along.
+type origin struct {
+	// Address is invalid if it is not known, and then does not count as local.
+	Address   netip.AddrPort `json:"address"`
+	Encrypted bool           `json:"encrypted"`
+	// Owner says that the caller is root or the user of the node that it has called.
+	Owner bool `json:"owner"`
+	// relay is the address of the node that has relayed the request. It is invalid for a direct call.
+	relay netip.AddrPort
+}
+
+func (o origin) isRelayed() bool { return o.relay.IsValid() }
+
+func (s *Server) originOf(r *http.Request) (o origin) {
+	if who, known := r.Context().Value(callerKey{}).(*caller); known {
+		if c, fromPeer := who.conn.(peerConn); fromPeer {
+			_ = json.Unmarshal([]byte(r.Header.Get(originHeader)), &o) // a caller without a description has the fewest rights
+			o.relay = c.peer
+			return o
+		}
+		o.Encrypted = who.encrypted()
+	}
+	o.Address, o.Owner = addressOf(r.RemoteAddr), s.desk.isPass(r.Header.Get(PassHeader))
+	return o
 }
 
 // admit returns an HTTP status and an error if a request must be refused.
@@ -38,14 +70,22 @@ func (c *caller) encrypted() bool {
 // If an admin token is configured, each request needs the token or a superuser's login. Without a token, only programs on this machine may
 // call. If there is no token but the node requires logins, most requests also need a superuser's login. Root and the node's user can send
 // a secret instead of that login (see pass.go).
-func (s *Server) admit(r *http.Request) (loggedIn string, status int, _ error) {
-	who, known := r.Context().Value(callerKey{}).(*caller)
+//
+// The caller of a relayed request counts as a program on this machine. If this endpoint restricts its callers, it believes a relaying node
+// only if that node had to authenticate.
+func (s *Server) admit(r *http.Request, o origin) (loggedIn string, status int, _ error) {
+	verb, isVerb := strings.CutPrefix(r.URL.Path, "/v1/")
+	v, exists := s.verbs[verb]
 	monitors := slices.Contains(monitorPaths, r.URL.Path)
-	if s.opts.OnlyTLS && !monitors && (!known || !who.encrypted()) {
+	needsLogin := s.opts.Login != nil && !monitors && (!isVerb || verb != "" && (!exists || !v.Harmless()))
+	if o.isRelayed() && !s.opts.GuardedPeers && (needsLogin || s.opts.Token != "" || s.opts.OnlyTLS || s.opts.Remote != nil && !s.opts.Remote("", "")) {
+		return "", http.StatusForbidden, errors.New("the node restricts its admin endpoint, but anybody could pose as its peer: " +
+			"set internode_secret_file on all nodes, without internode_secret_optional")
+	}
+	if s.opts.OnlyTLS && !monitors && !o.Encrypted {
 		return "", http.StatusUpgradeRequired, errors.New("the admin endpoint requires TLS")
 	}
-	// An address that cannot be parsed is invalid, and so does not count as local.
-	from, _ := netip.ParseAddrPort(r.RemoteAddr)
+	from := o.Address.Addr()
 	role, password, _ := r.BasicAuth()
 	need := "the admin endpoint requires its token: give it as the password"
 	if s.opts.Token != "" {
@@ -56,18 +96,16 @@ func (s *Server) admit(r *http.Request) (loggedIn string, status int, _ error) {
 		if s.isToken(given) {
 			return "", 0, nil
 		}
-	} else if s.opts.Remote != nil && !from.Addr().Unmap().IsLoopback() && !isFromPage(r) {
+	} else if s.opts.Remote != nil && !o.isRelayed() && !from.IsLoopback() && !isFromPage(r) {
 		if s.opts.Remote(role, password) {
 			return role, 0, nil
 		}
 		need = "the admin endpoint requires a login from other machines: give it with -u and -pw"
 	} else {
-		if err := checkLocal(r, from.Addr().Unmap()); err != nil {
+		if err := checkLocal(r, from); err != nil && !o.isRelayed() {
 			return "", http.StatusForbidden, err
 		}
-		verb, isVerb := strings.CutPrefix(r.URL.Path, "/v1/")
-		v, exists := s.verbs[verb]
-		if s.opts.Login == nil || monitors || isVerb && (verb == "" || exists && v.traits&harmless != 0) || s.desk.isPass(r.Header.Get(PassHeader)) {
+		if !needsLogin || o.Owner {
 			return "", 0, nil
 		}
 		need = "this node has logins: run nodetool on its machine as root or as the node's user, or give a superuser's login with -u and -pw"
@@ -75,7 +113,7 @@ func (s *Server) admit(r *http.Request) (loggedIn string, status int, _ error) {
 	if s.opts.Login == nil || role == "" {
 		return "", http.StatusUnauthorized, errors.New(need)
 	}
-	if err := s.opts.Login(r.Context(), role, password, from.Addr().Unmap()); err != nil {
+	if err := s.opts.Login(r.Context(), role, password, from); err != nil {
 		return "", http.StatusUnauthorized, fmt.Errorf("%s (%w)", need, err)
 	}
 	return role, 0, nil

@@ -41,7 +41,7 @@ func TestWithoutCredentials(t *testing.T) {
 				if password != "" {
 					r.SetBasicAuth("boss", password)
 				}
-				if _, _, err := s.admit(r); (err == nil) != (open || password == "right") {
+				if _, _, err := s.admit(r, s.originOf(r)); (err == nil) != (open || password == "right") {
 					t.Errorf("%s, token %q, password %q: %v", request, token, password, err)
 				}
 			}
@@ -77,11 +77,11 @@ func TestRemoteCallers(t *testing.T) {
 			if user != "nobody" {
 				r.SetBasicAuth(user, "password")
 			}
-			if _, _, err := s.admit(r); err == nil {
+			if _, _, err := s.admit(r, s.originOf(r)); err == nil {
 				admitted = append(admitted, user)
 			}
 			r.Header.Set("Origin", "http://db:7199")
-			if _, _, err := s.admit(r); err == nil {
+			if _, _, err := s.admit(r, s.originOf(r)); err == nil {
 				t.Errorf("a web page is admitted as %s", user)
 			}
 		}
@@ -96,4 +96,4 @@ var withoutLogin = strings.Fields(`version info status ring describering describ
 	proxyhistograms tablestats tablehistograms compactionstats compactionhistory listsnapshots datapaths statusgossip statusbinary statushandoff
 	statusautocompaction listpendinghints viewbuildstatus cdcstatus repairsummary repairprogress repairs autorepairstatus getsetting gettimeout
 	getlogginglevels getmaxhintwindow getcompactionthroughput getconcurrentcompactors getcompactionthreshold getstreamthroughput
-	getguardrailsconfig gettraceprobability vitals`)
+	getguardrailsconfig gettraceprobability vitals nodegroups`)

@@ -56,7 +56,7 @@ type AllTableStats struct {
 
 func tableStats(ctx context.Context, n Reporter, a StatsArguments) (AllTableStats, error) {
 	s := n.Schema()
-	named, err := a.named(s)
+	selected, err := a.Selector(s)
 	if err != nil {
 		return AllTableStats{}, err
 	}
@@ -70,7 +70,7 @@ func tableStats(ctx context.Context, n Reporter, a StatsArguments) (AllTableStat
 	}
 	out := AllTableStats{Tables: []TableStats{}}
 	for _, t := range all {
-		if len(a.Names) > 0 && named[t] == a.Ignore {
+		if !selected(t) {
 			continue
 		}
 		if err := ctx.Err(); err != nil {
@@ -234,6 +234,10 @@ type TableStats struct {
 	// is -1 if there were no reads.
 	TombstoneMean float64 `json:"average_tombstones_per_slice_last_five_minutes"`
 	TombstoneMax  int64   `json:"maximum_tombstones_per_slice_last_five_minutes"`
+
+	// nodetool fills in these fields from the answer of LargestPartitionsVerb.
+	Largest   TablePartitions `json:"-"`
+	LargestAt int64           `json:"-"`
 }
 
 // Percentiles holds the percentiles 50, 75, 95, 98 and 99 of a distribution, followed by its minimum and its maximum.

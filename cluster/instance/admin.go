@@ -33,7 +33,7 @@ func startAdmin(f *Options, node *node.Node, o admin.Options, certs *clientCerts
 	}
 	o.TLS, o.TokenTLS = certs != nil, certs == nil && o.Token != ""
 	if o.TokenTLS {
-		store, err := admin.TokenCertificates(o.Token)
+		store, err := admin.RandomCertificates()
 		if err != nil {
 			return nil, fmt.Errorf("admin endpoint: %w", err)
 		}
@@ -52,6 +52,7 @@ func startAdmin(f *Options, node *node.Node, o admin.Options, certs *clientCerts
 		l, o.OnlyTLS = &certListener{l, certs, true}, !certs.optional
 	}
 	a.address, a.server = l.Addr().String(), admin.New(node.AdminParts(), o)
+	node.Inspector.HandleAdmin(a.server.ServePeer)
 	a.serving.Go(func() {
 		if err := a.server.Serve(l); err != nil {
 			log.Error("Admin endpoint", slog.String("error", err.Error()))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -23,6 +24,8 @@ type admission struct {
 	logins atomic.Pointer[map[string]string]
 	// untold says that the node is new or restored, and that neither a member nor the snapshot has told which logins it should have.
 	untold bool
+	// restored says that the node's files come from a snapshot.
+	restored bool
 }
 
 func newAdmission(cfg *config.Config, f *Options, o *node.Options) *admission {
@@ -57,6 +60,7 @@ func (a *admission) Join(members []map[string]string) error {
 
 // Restore implements metadata.Admission.
 func (a *admission) Restore(saved map[string]string) error {
+	a.restored = true
 	if a.untold = saved == nil; a.untold {
 		return nil
 	}
@@ -92,11 +96,17 @@ func (a *admission) finish(ctx context.Context, n *node.Node) error {
 	if err != nil {
 		return ConfigError{err}
 	}
-	// Members of version 0.4.0 tell their settings only to another member.
-	if a.announce(lines); a.untold {
-		return a.inherit(n.Inspector.SettingsOfOthers(ctx))
+	if a.announce(lines); !a.untold {
+		return nil
 	}
-	return nil
+	// Members of version 0.4.0 tell their settings only to another member.
+	members := n.Inspector.SettingsOfOthers(ctx)
+	if len(members) == 0 && a.restored {
+		// The roles cannot be read while their replicas are down. A ring that has no logins must then start all the same.
+		past, _ := access.New(access.Options{Backend: n.Backend(), Partitioner: n.Partitioner()}).PastSettings(ctx)
+		members = append(members, past)
+	}
+	return a.inherit(members)
 }
 
 // protect turns on the protections of the last start that the settings lack. It then checks the settings for logins.

@@ -131,7 +131,7 @@ func TestCertificateTroubleIsSeenComing(t *testing.T) {
 		trusted := files.ca
 		files.ca = issue(t, "other", nil)
 		files.renew(t, "third")
-		after("a bad renewal", "no longer accepts the node's own certificate")
+		after("a bad renewal", "does not accept the node's own certificate")
 		contains(t, s.Logged(), "look wrong")
 		files.ca = trusted
 		files.renew(t, "fourth")

@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/internal/fair"
 )
 
-// inspection handles the two admin operations that query all nodes, "checkup" and "vitals".
+// inspection handles the admin operations that concern all nodes.
 type inspection struct{ *report.Inspector }
 
 // newInspection makes the node answer its peers' requests for nodetool checkup and vitals. From then on, peers can ask for the node's
@@ -44,5 +44,6 @@ func (in inspection) verbs() []admin.Handler {
 	return []admin.Handler{
 		admin.CheckupVerb.By(func(ctx context.Context, _ admin.Nothing) (admin.Checkup, error) { return in.Checkup(ctx), nil }),
 		admin.VitalsVerb.By(func(ctx context.Context, _ admin.Nothing) (admin.ClusterVitals, error) { return in.Vitals(ctx), nil }),
+		admin.NodeGroupsVerb.By(func(context.Context, admin.Nothing) (admin.NodeGroups, error) { return in.NodeGroups(), nil }),
 	}
 }

@@ -86,7 +86,7 @@ func TestCheckupFollowsFixes(t *testing.T) {
 	s.Run(c, createKeyspace)
 	for _, f := range s.awaitUnsafe("logins roles replication disk") {
 		if f.Command != "" {
-			s.Run(c, f.Command)
+			s.Run(c, strings.Replace(f.Command, "NEW_PASSWORD", "'my own'", 1))
 		}
 	}
 	s.awaitUnsafe("disk")
@@ -127,9 +127,9 @@ func TestCheckupCountsRepairsByHand(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		s := startSite(t, 2, "auto_repair: false\n")
 		s.Run(s.Login(""), "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}", createTable)
-		contains(t, s.awaitUnsafe("logins permissions node-port roles repairs disk"), "Set auto_repair: true")
+		contains(t, s.awaitUnsafe("logins permissions node-port roles replication repairs disk"), "Set auto_repair: true")
 		s.Tool(0, "repair --full")
-		s.awaitUnsafe("logins permissions node-port roles disk")
+		s.awaitUnsafe("logins permissions node-port roles replication disk")
 	})
 }
 

@@ -314,7 +314,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	r.native.insight.Open(insight.Options{
 		Node: r.Node, Statements: r.native.sessions.Statements(), History: cfg.History, FS: o.FS, Dir: o.Dir, Version: f.Version, Log: r.log,
 		Now: f.Wall, Checker: r.native.sessions.Checker, Server: r.native.server.Load, Errors: r.native.history.Errors,
-		ForgetRoles: r.ForgetRoles,
+		ForgetRoles: r.ForgetRoles, Largest: r.Node.Largest,
 	})
 	r.monitor.watch(r.Node)
 	if o.Peers != nil || cfg.AuthReplicas > 0 {
@@ -323,6 +323,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if !f.NoAdmin {
 		endpoint := admin.Options{Extra: append(r.native.controls.verbs(), inspector.verbs()...), Monitor: &r.monitor, Log: r.log}
 		endpoint.Extra = append(endpoint.Extra, r.native.insight.Verbs()...)
+		endpoint.Peers, endpoint.GuardedPeers = inspector, guardsPeers(cfg)
 		if l, ok := r.native.options.Auth.(*logins); ok && !cfg.AdminForAllUsers {
 			endpoint.Login = l.superuser
 		}

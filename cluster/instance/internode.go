@@ -43,7 +43,13 @@ func connections(c *config.Internode, p *node.PeerOptions, log *slog.Logger) (er
 	if o.InternodeEncryption != messaging.ScopeNone || o.Optional {
 		p.Encryption, err = messaging.NewEncryption(o)
 	}
-	return err
+	if err != nil || p.Encryption == nil {
+		return err
+	}
+	if err := p.Encryption.Distrusted(); err != nil {
+		log.Warn("The certificates for connections between nodes look wrong", slog.Any("reason", err))
+	}
+	return nil
 }
 
 // bySecret returns the options for encrypting internode connections with certificates that are derived from the shared secret.

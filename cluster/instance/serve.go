@@ -108,10 +108,12 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 		log.Warn("With commitlog_sync: periodic, a power cut can lose the acknowledged writes of the last " + cfg.CommitlogSyncPeriod.String() +
 			". Set commitlog_sync: batch to keep them")
 	}
+	o.NoViewSchedule = !cfg.Internode.AutoRepair
 	o.ScanCores = int(max(b.work/longReadCost, 1)) + 1
 	o.KeepTokens, o.FailWrites, o.HasInitFiles = f.KeepTokens, f.FailWrites, f.HasInitFiles
 	o.Storage.Compaction.AllowAggressive = f.AggressiveExpiration
-	o.RackUnknown = cfg.RackUnknown()
+	o.RackUnknown, o.RackNamed = cfg.RackUnknown(), cfg.RackNamed
+	o.TopPartitions = cfg.TopPartitions
 	o.Tables, o.TraceTTL = cfg.Tables, cfg.Clients.TraceTTL
 	o.Storage.Guardrails = guardrail.New(cfg.Guardrails, log)
 	for s, timeout := range tuning.TimeoutFields(&o.Timeouts) {

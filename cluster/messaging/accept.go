@@ -93,7 +93,7 @@ func (m *Messenger) greet(nc net.Conn) {
 		}
 		return
 	}
-	if c.hello.lane == streamLane {
+	if c.hello.lane >= streamLane {
 		m.serveStream(c)
 		return
 	}
@@ -120,6 +120,7 @@ func (m *Messenger) receiveHello(nc net.Conn) (*inbound, error) {
 	if err := nc.SetDeadline(time.Now().Add(greetingTime)); err != nil {
 		return nil, err
 	}
+	plain := nc
 	nc, first, err := m.unwrap(m.ctx, nc)
 	if err != nil {
 		return nil, err
@@ -133,6 +134,12 @@ func (m *Messenger) receiveHello(nc net.Conn) (*inbound, error) {
 		return nil, err
 	}
 	answer := welcome{version: agree(minVersion, maxVersion, h.min, h.max), host: m.id.Load().host}
+	if h.lane == adminLane {
+		allowStalls(plain)
+		if answer.admin = adminClosed; m.admin.Load() != nil {
+			answer.admin = adminOpen
+		}
+	}
 	member, err := m.judge(nc, &h, answer.version)
 	if r, ok := errors.AsType[*refusal](err); ok {
 		answer = welcome{verdict: r.verdict}

@@ -41,6 +41,9 @@ func (m *Messenger) dialWith(e *Encryption, to netip.AddrPort, lane Lane) (*link
 		return nil, err
 	}
 	m.tune(c)
+	if lane == adminLane {
+		allowStalls(c)
+	}
 	stop := context.AfterFunc(ctx, func() { _ = c.Close() }) // unblocks the handshake
 	var l *link
 	s, err := m.wrap(ctx, e, c, to)
@@ -79,6 +82,10 @@ func (m *Messenger) sendHello(c net.Conn, to netip.AddrPort, lane Lane) (*link, 
 		return nil, fmt.Errorf("the node refuses this one: %v", w.verdict)
 	case w.version < minVersion || w.version > maxVersion:
 		return nil, fmt.Errorf("the node speaks version %d", w.version)
+	case lane == adminLane && w.admin == adminUnknown:
+		return nil, ErrEarlierVersion
+	case lane == adminLane && w.admin != adminOpen:
+		return nil, errAdminClosed
 	}
 	return &link{Conn: socket.Restful(c, &m.rest.on), host: w.host, compress: h.compress, version: w.version}, nil
 }

@@ -32,19 +32,29 @@ type hello struct {
 	name uint32
 }
 
+// These are the flags of a hello.
+const (
+	flagCompress = 1 << iota
+	// flagAdmin turns streamLane into adminLane. Version 0.4.0 ignores the flag, and answers without welcome.admin.
+	flagAdmin
+)
+
 // nameSum returns the checksum that represents a cluster's name in a hello. It is never 0.
 func nameSum(name string) uint32 { return crc32c([]byte(name)) | 1 }
 
 // append appends the hello as it is sent.
 //
-//	"HLNS", u16 length of what follows, u8 lowest and u8 highest version, u8 lane, u8 flags (1: frames may be compressed),
+//	"HLNS", u16 length of what follows, u8 lowest and u8 highest version, u8 lane, u8 flags,
 //	16 bytes cluster id, 16 bytes host id, u16 port, u8 length of the address, address, u32 sum of the cluster's name,
 //	CRC32C of all before it
 func (h *hello) append(dst []byte) []byte {
 	at := len(dst)
-	dst = append(append(dst, magic...), 0, 0, h.min, h.max, byte(h.lane), 0)
+	dst = append(append(dst, magic...), 0, 0, h.min, h.max, byte(min(h.lane, streamLane)), 0)
 	if h.compress {
-		dst[at+9] = 1
+		dst[at+9] |= flagCompress
+	}
+	if h.lane == adminLane {
+		dst[at+9] |= flagAdmin
 	}
 	dst = append(append(dst, h.cluster[:]...), h.host[:]...)
 	ip := h.addr.Addr().AsSlice()
@@ -105,7 +115,10 @@ func parseHello(b []byte) (h hello, err error) {
 	if len(b) < 39 || len(b) < 39+int(b[38]) || Lane(b[2]) > streamLane {
 		return h, errStranger
 	}
-	h = hello{min: b[0], max: b[1], lane: Lane(b[2]), compress: b[3]&1 != 0, cluster: [16]byte(b[4:]), host: [16]byte(b[20:])}
+	h = hello{min: b[0], max: b[1], lane: Lane(b[2]), compress: b[3]&flagCompress != 0, cluster: [16]byte(b[4:]), host: [16]byte(b[20:])}
+	if h.lane == streamLane && b[3]&flagAdmin != 0 {
+		h.lane = adminLane
+	}
 	ip, ok := netip.AddrFromSlice(b[39 : 39+int(b[38])])
 	if !ok {
 		return h, errStranger
@@ -151,13 +164,18 @@ type welcome struct {
 	verdict verdict
 	version uint8
 	host    [16]byte // the id of the answering node
+	admin   adminAnswer
 }
 
-// append appends the welcome as it is sent: "HLNS", u16 length, u8 verdict, u8 version, 16 bytes host id, CRC32C.
+// append appends the welcome as it is sent: "HLNS", u16 length, u8 verdict, u8 version, 16 bytes host id, u8 admin unless it is 0, CRC32C.
 func (w *welcome) append(dst []byte) []byte {
 	at := len(dst)
 	dst = append(append(dst, magic...), 0, 0, byte(w.verdict), w.version)
-	return sign(append(dst, w.host[:]...), at)
+	dst = append(dst, w.host[:]...)
+	if w.admin != adminUnknown {
+		dst = append(dst, byte(w.admin))
+	}
+	return sign(dst, at)
 }
 
 // parseWelcome decodes the payload of a welcome, as readSigned returns it.
@@ -165,7 +183,11 @@ func parseWelcome(b []byte) (w welcome, err error) {
 	if len(b) < 18 {
 		return w, errStranger
 	}
-	return welcome{verdict: verdict(b[0]), version: b[1], host: [16]byte(b[2:])}, nil
+	w = welcome{verdict: verdict(b[0]), version: b[1], host: [16]byte(b[2:])}
+	if len(b) > 18 {
+		w.admin = adminAnswer(b[18])
+	}
+	return w, nil
 }
 
 // agree returns the highest version that two ranges of versions have in common, or 0 if they have none.

@@ -57,6 +57,7 @@ type Messenger struct {
 	epoch    func() uint64
 	watch    func(peer netip.AddrPort, failed bool)
 	streams  func(from netip.AddrPort, c net.Conn)
+	admin    atomic.Pointer[func(from netip.AddrPort, c net.Conn)]
 	id       atomic.Pointer[identity]
 	stats    stats
 	patience atomic.Pointer[Patience]

@@ -1,6 +1,8 @@
 package messaging
 
 import (
+	"net"
+	"net/netip"
 	"sync/atomic"
 	"testing"
 
@@ -35,6 +37,7 @@ func TestWithoutSecret(t *testing.T) {
 			}
 		}
 	})
+	member.HandleAdmin(func(_ netip.AddrPort, c net.Conn) { _ = c.Close() })
 	outside := func(o *setup) { o.cluster = [16]byte{} }
 	for i, prepare := range []func(*setup){nil, outside, withSecret(t, "wrong", false), withSecret(t, "wrong", true)} {
 		stranger := node(t, prepare, nil)
@@ -45,6 +48,9 @@ func TestWithoutSecret(t *testing.T) {
 		}
 		if _, err := stranger.dial(member.opts.Address, streamLane); err == nil {
 			t.Errorf("stranger %d opens a stream", i)
+		}
+		if _, err := stranger.dial(member.opts.Address, adminLane); err == nil {
+			t.Errorf("stranger %d reaches the admin endpoint", i)
 		}
 	}
 	if _, err := ask(node(t, withSecret(t, "right", false), nil), member.opts.Address, Message{Verb: Discover}); err != nil || arrived.Load() != 1 {

@@ -124,4 +124,7 @@ const (
 	FeedBeat Verb = 112
 	// FeedPull asks the runner for messages, on behalf of a consumer.
 	FeedPull Verb = 113
+
+	// ViewCheck is a step of comparing a materialized view with its table, or of rebuilding it. The package viewcheck handles it.
+	ViewCheck Verb = 117
 )

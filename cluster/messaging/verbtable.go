@@ -102,6 +102,8 @@ var traits = [...]trait{
 	FeedSync:  {name: "_FEED_SYNC", lane: Small},
 	FeedBeat:  {name: "_FEED_BEAT", lane: Urgent},
 	FeedPull:  {name: "_FEED_PULL", lane: Small},
+
+	ViewCheck: {name: "_VIEW_CHECK", lane: Small},
 }
 
 // trait returns the verb's row of the table.

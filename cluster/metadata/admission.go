@@ -9,7 +9,7 @@ type Admission interface {
 	Found() error
 	// Join is called before each attempt to register, with the Logins of the members that have told them. Older versions tell none.
 	Join(members []map[string]string) error
-	// Restore is called with Saved.Logins before the node's metadata are put back from a snapshot.
+	// Restore is called with Saved.Logins before the node's metadata are put back from a snapshot, or with nil if it has only a schema.
 	Restore(saved map[string]string) error
 }
 

@@ -84,6 +84,8 @@ type Options struct {
 	AuthFollowsRing bool
 	// RackUnknown says that the node has the default rack only because it could not find out its zone.
 	RackUnknown bool
+	// RackNamed says that the operator has asked for the rack by name, even if it is the default one.
+	RackNamed bool
 	// HasInitFiles makes a cluster that this node founds begin at the stage InitStatements.
 	HasInitFiles bool
 	// HasData reports whether this node may hold data that a new node must copy.

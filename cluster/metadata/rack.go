@@ -17,7 +17,7 @@ const defaultRack = "rack1"
 // other nodes of its data center are in that rack. Any other node with an unknown rack cannot join a cluster that has racks.
 func (m *Machine) chooseRack(s *search, d *discovery) error {
 	if m.opts.StableName == "" && !m.opts.RackUnknown {
-		return nil
+		return m.checkRackOfReplaced(d)
 	}
 	self := &m.opts.Self.Node
 	near := slices.DeleteFunc(slices.Clone(d.Nodes), func(n NodeRecord) bool { return n.DC != self.DC })
@@ -42,5 +42,20 @@ func (m *Machine) chooseRack(s *search, d *discovery) error {
 		slog.String("given", self.Rack), slog.String("rack", rack))
 	self.Rack = rack
 	s.command = m.registration()
+	return nil
+}
+
+// checkRackOfReplaced keeps a replacement from leaving the rack of the dead node only because its settings name no rack.
+func (m *Machine) checkRackOfReplaced(d *discovery) error {
+	if m.opts.Self.Node.Rack != defaultRack || m.opts.RackNamed || d.has(m.disk.host) {
+		return nil
+	}
+	replaced := m.named(&census{discovery: d})
+	for _, n := range d.Nodes {
+		if slices.Contains(replaced, n.ID) && n.Rack != defaultRack {
+			return fmt.Errorf("the node to replace is in the rack %s, and this one would stay in %s for good. Give --rack %q, also at later starts",
+				n.Rack, defaultRack, n.Rack)
+		}
+	}
 	return nil
 }

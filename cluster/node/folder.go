@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -313,8 +314,8 @@ func (n *Node) takeFolder(ctx context.Context) error {
 	if err == nil {
 		err = n.Encryption.Settle()
 	}
-	if err == nil && restored != nil && restored.node != nil && o.Admission != nil {
-		err = o.Admission.Restore(restored.node.Logins)
+	if err == nil && restored != nil && restored.replaces() && o.Admission != nil {
+		err = o.Admission.Restore(cmp.Or(restored.node, new(metadata.Saved)).Logins)
 	}
 	if err == nil {
 		err = n.beginRestore(restored)

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/admin/largest"
 	"github.com/helenusdb/helenus/cluster/admin/report"
 	"github.com/helenusdb/helenus/cluster/admin/sampling"
 	"github.com/helenusdb/helenus/cluster/admin/system"
@@ -51,6 +52,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/tables/tableops"
 	"github.com/helenusdb/helenus/cluster/tables/truncation"
 	"github.com/helenusdb/helenus/cluster/tables/viewbuild"
+	"github.com/helenusdb/helenus/cluster/tables/viewcheck"
 	"github.com/helenusdb/helenus/cluster/topology/membership"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
@@ -113,6 +115,8 @@ type Node struct {
 	Schemas       *schemachange.Changer
 	Truncator     *truncation.Truncator
 	Views         *viewbuild.Builder
+	ViewChecks    *viewcheck.Checker
+	Largest       *largest.Finder
 	Gossiper      *gossippart.Gossiper
 	Health        *healthpart.Service
 	Hints         *hintpart.Service

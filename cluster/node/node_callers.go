@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/tables/tableops"
 	"github.com/helenusdb/helenus/cluster/tables/truncation"
 	"github.com/helenusdb/helenus/cluster/tables/viewbuild"
+	"github.com/helenusdb/helenus/cluster/tables/viewcheck"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/planner/exec"
@@ -121,6 +122,10 @@ func (n *Node) AdminParts() admin.Parts {
 		}{n.Settings, n.Gossiper, n.Clients}),
 		admin.Timekeeper(n.Clocks),
 		admin.Tuner(n.Settings),
+		admin.ViewChecker(struct {
+			*viewcheck.Checker
+			admin.Schemer
+		}{n.ViewChecks, n.view}),
 	}
 }
 

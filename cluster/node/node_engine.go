@@ -53,6 +53,11 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	} else {
 		n.clock.SetKeepsMarks()
 	}
+	replaces := last == nil && n.opts.peers().Replace.IsValid()
+	if replaces || n.opts.Storage.Restored || n.opts.Rewind != nil || stats.LogLost || len(stats.Replaced)+len(stats.Overwritten) > 0 {
+		n.ViewChecks.Suspect(n.engine.Tables()...)
+	}
+	n.ViewChecks.Suspect(stats.Taken...)
 	return n.startWork(&stats)
 }
 
@@ -188,6 +193,9 @@ func (n *Node) startWork(stats *storage.Stats) error {
 		n.disks.reserve.Fill()
 		n.life.Go(n.Tables.WatchSnapshots)
 		n.life.Go(n.Tables.ExpireRestores)
+		if !n.opts.NoViewSchedule {
+			n.life.Go(n.ViewChecks.Run)
+		}
 		n.life.Go(func() { n.clock.Keep(n.life, n.opts.FS, n.opts.Dir, n.opts.Log) })
 		n.life.Go(func() { n.disks.dropLostSSTables(n.life, n.engine) })
 	}

@@ -40,6 +40,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 		FS: o.FS, Path: path.Join(o.Dir, metadataName), Folder: n.folder, Base: schema.NewSnapshot(system.Keyspaces()...), Self: r, Applied: n.applied,
 		HasData: n.hasData, HasRows: n.hasRows, ChecksLogins: o.ChecksLogins, NoPeers: o.Peers == nil, Wall: n.clock.Wall, Log: o.Log,
 		HasInitFiles: o.HasInitFiles, Admission: o.Admission, AuthFollowsRing: o.AuthFollowsRing, RackUnknown: o.RackUnknown,
+		RackNamed: o.RackNamed,
 		Writes: func() uint64 {
 			if n.stage.reached(stageAssembled) {
 				return n.engine.Writes()

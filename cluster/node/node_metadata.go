@@ -69,6 +69,7 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	}
 	n.Schemas.BuildIndexes(old, next.Schema)
 	n.Views.BuildViews(next.Schema)
+	n.ViewChecks.Look()
 	n.Gossiper.GossipSchema()
 	n.forgetTables(gone, next.Schema)
 	n.Clients.CheckNodeEvents()
@@ -91,6 +92,7 @@ func (n *Node) forgetTables(dropped []schema.UUID, s *schema.Snapshot) {
 		n.Proxy.Times.Forget(id)
 		n.coord.ForgetTable(id)
 		n.viewRecords.ForgetDropped(id)
+		n.ViewChecks.Forget(id)
 		n.events.Forget(id)
 	}
 	n.retention.Forget(dropped, s)

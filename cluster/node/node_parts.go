@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 
+	"github.com/helenusdb/helenus/cluster/admin/largest"
 	"github.com/helenusdb/helenus/cluster/admin/report"
 	"github.com/helenusdb/helenus/cluster/admin/sampling"
 	"github.com/helenusdb/helenus/cluster/admin/system"
@@ -35,6 +36,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/tables/tableops"
 	"github.com/helenusdb/helenus/cluster/tables/truncation"
 	"github.com/helenusdb/helenus/cluster/tables/viewbuild"
+	"github.com/helenusdb/helenus/cluster/tables/viewcheck"
 	"github.com/helenusdb/helenus/cluster/topology/membership"
 	"github.com/helenusdb/helenus/cluster/topology/mover"
 	"github.com/helenusdb/helenus/cluster/topology/stream"
@@ -201,13 +203,19 @@ func (n *Node) assembleUpkeep() {
 		Salvager: n.salvager, NewPeerEvents: newPeerEvents, ChecksLogins: n.opts.ChecksLogins, Log: n.opts.Log,
 		Partitioner: n.opts.Partitioner, Restored: n.opts.Storage.Restored,
 	})
+	n.Largest = largest.New(n.opts.TopPartitions, n.engine.Tables, n.store)
+	n.ViewChecks = viewcheck.New(viewcheck.Options{
+		Life: n.life, Self: n.self, Cluster: n.view, Net: n.net, Clock: n.clock, UUIDs: n.uuids, Engine: n.engine, Replica: n.replica,
+		Coordinator: n.coord, Gaps: n.gaps, Events: n.events, Settings: n.settings, Hints: n.Hints, Proxy: n.Proxy, Repairs: n.Repairs,
+		Views: n.Views, Log: n.opts.Log, Partitioner: n.opts.Partitioner,
+	})
 	n.Tables = tableops.New(tableops.Options{
 		Life: n.life, Self: n.self, Cluster: n.view, Clock: n.clock, Engine: n.engine, Store: n.store, Replica: n.replica,
 		Coordinator: n.coord, Gaps: n.gaps, Events: n.events, Bar: n.bar, Disks: n.disks.Set,
 		Debts: n.Members.Debts, Encryption: n.Encryption, Gossiper: n.Gossiper, ImportRepairs: n.importRepairs, Members: n.Members,
 		MoverData: n.Members.Data, Salvager: n.salvager, Schemas: n.Schemas, Views: n.Views, Damaged: n.opts.Storage.Damaged,
 		ImportSource: n.disks.importSource, Parcel: n.snapshotParcel, SchemaAfterChange: n.SchemaAfterChange, Dir: n.opts.Dir,
-		FS: n.opts.FS, Log: n.opts.Log, Partitioner: n.opts.Partitioner, Settings: n.settings,
+		FS: n.opts.FS, Log: n.opts.Log, Partitioner: n.opts.Partitioner, Settings: n.settings, ViewChecks: n.ViewChecks,
 	})
 }
 
@@ -221,7 +229,7 @@ func (n *Node) assembleReports() {
 		Parts: report.Parts{
 			All: []any{
 				n.Clients, n.Clocks, n.Encryption, n.Feeds, n.Founding, n.Gossiper, n.Health, n.Hints, n.Members, n.Migration, n.Proxy,
-				n.Refills, n.Repairs, n.Schemas, n.suspects, n.Tables, n.transactions, n.Truncator, n.Views,
+				n.Refills, n.Repairs, n.Schemas, n.suspects, n.Tables, n.transactions, n.Truncator, n.ViewChecks, n.Views,
 			},
 			Gossiper: n.Gossiper, Hints: n.Hints, Members: n.Members, Proxy: n.Proxy, Suspects: n.suspects, Tables: n.Tables,
 			BuiltViews: n.Views.Built, ClockWarnings: n.Clocks.ClockWarnings, RefillWaits: n.Refills.Filler.Waits, Feeds: n.Feeds.Glance,

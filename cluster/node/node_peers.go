@@ -123,6 +123,7 @@ func (n *Node) serve() {
 	})
 	n.coord.Serve(late, spawn)
 	late.Handle(messaging.RepairNote, n.Repairs.ServeRepairNote)
+	late.Handle(messaging.ViewCheck, n.ViewChecks.Serve)
 	late.Handle(messaging.KeepsMarks, n.Refills.ServeKeepsMarks)
 	n.Members.StartMover()
 	if n.opts.purgesByTime() && n.opts.Dir != "" {

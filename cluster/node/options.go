@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/admin/largest"
 	"github.com/helenusdb/helenus/cluster/feed/feedpart"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
@@ -64,12 +65,17 @@ type Options struct {
 	ScanCores int
 	// ChecksLogins is set if clients must log in, so that the rows of system_auth decide who gets access.
 	ChecksLogins bool
-	// Admission, AuthFollowsRing and RackUnknown are described in metadata.Options.
+	// TopPartitions says which partitions count as large.
+	TopPartitions largest.Settings
+	// Admission, AuthFollowsRing, RackUnknown and RackNamed are described in metadata.Options.
 	Admission       metadata.Admission
 	AuthFollowsRing bool
 	RackUnknown     bool
+	RackNamed       bool
 	// HasInitFiles makes a cluster that this node founds wait for its init files (see Node.Founding).
 	HasInitFiles bool
+	// NoViewSchedule follows from the setting auto_repair: false. The node then starts checks of materialized views only on request.
+	NoViewSchedule bool
 	// Tables holds the defaults for new tables.
 	Tables schema.Defaults
 	// TraceTTL is how long traces are kept; 0 means a day.

@@ -28,7 +28,7 @@ func cassandra(args []string) int {
 	}
 	args = append([]string{"cassandra", "--" + entryFlag}, args...)
 	if kind.Traits().HasModel {
-		defer outliveSignals()()
+		defer outliveQuit()()
 	}
 	if err := cmp.Or(kind, image.Small).Enter(slog.New(instance.NewLogHandler(logOutput(kind)))); err != nil {
 		fmt.Fprintf(os.Stderr, "helenus: %v%s\n", err, containerAdvice(args, err))
@@ -45,12 +45,10 @@ func logOutput(kind image.Kind) *os.File {
 	return os.Stderr
 }
 
-// outliveSignals makes the process go on after two signals, as a JVM does, until the result is called. SIGQUIT prints the stacks, and
-// SIGPIPE comes when a script has stopped reading the log.
-func outliveSignals() (stop func()) {
-	quit, pipe := make(chan os.Signal, 1), make(chan os.Signal, 1)
+// outliveQuit makes the process print its stacks and go on after SIGQUIT, as a JVM does, until the result is called.
+func outliveQuit() (stop func()) {
+	quit := make(chan os.Signal, 1)
 	signal.Notify(quit, syscall.SIGQUIT)
-	signal.Notify(pipe, syscall.SIGPIPE)
 	go func() {
 		for range quit {
 			_ = pprof.Lookup("goroutine").WriteTo(os.Stdout, 2) // nobody may be reading
@@ -58,7 +56,6 @@ func outliveSignals() (stop func()) {
 	}()
 	return func() {
 		signal.Stop(quit)
-		signal.Stop(pipe)
 		close(quit)
 	}
 }

@@ -36,6 +36,7 @@ var allowedImports = map[string]string{
 		"cluster/messaging cluster/metadata cluster/peers/clock cluster/peers/gossip cluster/requests/stuck cluster/ring " +
 		"cluster/tables/tableevents cluster/topology/stream cql cql/schema cql/statements cql/token internal/latency storage storage/cdc " +
 		"storage/compaction storage/disks storage/sstable storage/table storage/vfs",
+	"cluster/admin/largest":  "cluster/admin cql/schema storage/request storage/sstable storage/table",
 	"cluster/admin/sampling": "cluster/admin cql/schema storage/request storage/sampler",
 	"cluster/admin/system": "cluster/admin cluster/peers/gossip cluster/topology/stream cql cql/schema cql/statements cql/token cql/types " +
 		"storage/attached storage/compaction storage/request storage/row",
@@ -74,17 +75,18 @@ var allowedImports = map[string]string{
 		"cql/intercept cql/schema cql/server cql/statements cql/token cql/wire internal/hugepage internal/latency internal/socket " +
 		"planner/access planner/exec planner/function planner/session storage storage/archive storage/cdc storage/commitlog storage/crypt " +
 		"storage/format storage/reading storage/savedcache storage/sstable storage/vfs",
-	"cluster/instance/config": "cluster/instance/keysource cluster/instance/outside cluster/instance/protections cluster/instance/sinks " +
+	"cluster/instance/config": "cluster/admin/largest cluster/instance/keysource cluster/instance/outside cluster/instance/protections cluster/instance/sinks " +
 		"cluster/node cql cql/audit cql/auth cql/guardrail cql/schema cql/wire internal/textfile storage storage/commitlog storage/vfs",
 	"cluster/instance/console": "cluster/admin cluster/admin/metrics cluster/instance/insight cql cql/client cql/client/remote " +
 		"cql/client/script cql/statements cql/types cql/wire parser/complete planner/session",
-	"cluster/instance/insight": "cluster/admin cluster/admin/history cluster/admin/report cluster/node cql cql/schema cql/server " +
+	"cluster/instance/insight": "cluster/admin cluster/admin/history cluster/admin/largest cluster/admin/report cluster/node cql cql/schema cql/server " +
 		"cql/statements parser planner/impact storage/smallfile storage/vfs",
 	"cluster/instance/keysource":   "cluster/instance/outside cluster/instance/secret cql/certs storage/crypt",
 	"cluster/instance/lastbackup":  "cluster/admin storage/smallfile storage/vfs",
 	"cluster/instance/localring":   "cluster/instance cluster/instance/config cluster/messaging/faultnet storage/vfs",
 	"cluster/instance/outside":     "",
 	"cluster/instance/protections": "storage/smallfile storage/vfs",
+	"cluster/instance/logqueue":    "",
 	"cluster/instance/rehearsal":   "",
 	"cluster/instance/secret":      "cluster/instance/outside internal/textfile",
 	"cluster/instance/sinks":       "cluster/feed cluster/feed/envelope cluster/instance/secret cql/certs",
@@ -128,7 +130,7 @@ var allowedImports = map[string]string{
 	"cluster/migration/origin": "cluster/admin cluster/ring cql cql/certs cql/schema cql/token cql/types internal/socket planner " +
 		"planner/exec storage/request storage/row",
 
-	"cluster/node": "cluster/admin cluster/admin/report cluster/admin/sampling cluster/admin/system cluster/antientropy/hint " +
+	"cluster/node": "cluster/admin cluster/admin/largest cluster/admin/report cluster/admin/sampling cluster/admin/system cluster/antientropy/hint " +
 		"cluster/antientropy/hint/hintpart cluster/antientropy/refill cluster/antientropy/refill/refillpart cluster/antientropy/repair " +
 		"cluster/feed cluster/feed/feedpart cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
 		"cluster/internal/loop cluster/internal/ringview cluster/messaging cluster/metadata cluster/metadata/founding " +
@@ -137,7 +139,7 @@ var allowedImports = map[string]string{
 		"cluster/peers/health/healthpart cluster/requests/clients cluster/requests/coordinator cluster/requests/paxos/ballots " +
 		"cluster/requests/proxy cluster/requests/replica cluster/requests/tracing cluster/requests/transaction " +
 		"cluster/requests/transaction/transactionpart cluster/ring cluster/tables/atrest cluster/tables/rewind cluster/tables/tableevents " +
-		"cluster/tables/tableevents/peerevents cluster/tables/tableops cluster/tables/truncation cluster/tables/viewbuild " +
+		"cluster/tables/tableevents/peerevents cluster/tables/tableops cluster/tables/truncation cluster/tables/viewbuild cluster/tables/viewcheck " +
 		"cluster/topology/membership cluster/topology/mover cluster/topology/stream cql cql/schema cql/token planner/exec storage " +
 		"storage/archive storage/compaction storage/crypt storage/disks storage/folder storage/format storage/logfolder storage/manifest storage/notice " +
 		"storage/offline storage/request storage/reserve storage/row storage/smallfile storage/snapshot storage/sstable storage/stall " +
@@ -206,6 +208,10 @@ var allowedImports = map[string]string{
 	"cluster/tables/viewbuild": "cluster/admin/system cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/peers/clock cluster/requests/proxy cluster/ring cql cql/schema cql/token storage " +
 		"storage/request storage/row",
+	"cluster/tables/viewcheck": "cluster/admin cluster/admin/checkup cluster/admin/metrics cluster/antientropy/refill cluster/internal/feature " +
+		"cluster/internal/internode cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview cluster/messaging " +
+		"cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/tables/tableevents cql cql/schema " +
+		"cql/token storage storage/compaction storage/request storage/row storage/viewdiff",
 
 	"cluster/topology/handover": "cluster/admin cluster/antientropy/repair/autorepair cluster/metadata cluster/requests/coordinator " +
 		"cluster/ring cql/schema cql/token storage",
@@ -218,9 +224,9 @@ var allowedImports = map[string]string{
 	"cluster/topology/stream": "cql/schema cql/token storage storage/sstable storage/transfer",
 
 	"cmd/helenus": "cluster/admin cluster/instance cluster/instance/config cluster/instance/insight cluster/instance/keysource " +
-		"cluster/instance/localring cluster/instance/outside cluster/instance/protections cluster/metadata cluster/migration " +
+		"cluster/instance/localring cluster/instance/logqueue cluster/instance/outside cluster/instance/protections cluster/metadata cluster/migration " +
 		"cluster/migration/foreign cluster/node cmd/helenus/backup cmd/helenus/backup/objectstore cmd/helenus/fql cmd/helenus/internal/bulk " +
-		"cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile " +
+		"cmd/helenus/internal/bulk/clause cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile " +
 		"cmd/helenus/internal/bulk/valuetext cmd/helenus/internal/cqlsh cmd/helenus/internal/firststart cmd/helenus/internal/image " +
 		"cmd/helenus/internal/kafka cmd/helenus/internal/management cmd/helenus/internal/orphans cmd/helenus/internal/schemaconvert " +
 		"cmd/helenus/internal/startpages " +
@@ -229,14 +235,15 @@ var allowedImports = map[string]string{
 		"internal/textfile storage storage/crypt storage/disks storage/format storage/manifest storage/offline storage/request " +
 		"storage/sstable storage/vfs",
 	"cmd/helenus/backup": "cluster/admin cluster/admin/system cluster/migration/foreign cluster/ring cmd/helenus/backup/objectstore " +
-		"cmd/helenus/nodetool cql/schema cql/token cql/types internal/progressbar storage/crypt storage/folder storage/merge storage/row " +
+		"cmd/helenus/nodetool cql cql/auth cql/schema cql/token cql/types internal/progressbar storage/crypt storage/folder storage/merge storage/row " +
 		"storage/sstable storage/vfs",
 	"cmd/helenus/backup/objectstore": "cmd/helenus/internal/awskeys storage/vfs",
 	"cmd/helenus/fql":                "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/awskeys":   "",
-	"cmd/helenus/internal/bulk": "cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile " +
+	"cmd/helenus/internal/bulk": "cmd/helenus/internal/bulk/clause cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile " +
 		"cmd/helenus/internal/bulk/tableio cmd/helenus/internal/bulk/valuetext cql cql/client cql/client/remote cql/client/script cql/schema " +
 		"cql/types cql/wire internal/progressbar storage/vfs",
+	"cmd/helenus/internal/bulk/clause":      "cql cql/client/script",
 	"cmd/helenus/internal/bulk/csvtext":     "",
 	"cmd/helenus/internal/bulk/parquetfile": "cmd/helenus/internal/bulk/valuetext cql/types cql/wire",
 	"cmd/helenus/internal/bulk/rowfile": "cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/parquetfile " +
@@ -347,7 +354,7 @@ var allowedImports = map[string]string{
 		"storage/counterid storage/folder storage/format storage/internal/background storage/internal/cache storage/internal/index " +
 		"storage/internal/indexing storage/internal/intent storage/internal/materialized storage/internal/pruning storage/manifest " +
 		"storage/merge storage/notice storage/reading storage/request storage/row storage/sampler storage/savedcache storage/smallfile " +
-		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs",
+		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs storage/viewdiff",
 	"storage/answer": "cql/schema cql/token storage/merge storage/request storage/row",
 	"storage/archive": "cql/schema storage/commitlog storage/crypt storage/format storage/internal/background storage/notice " +
 		"storage/request storage/row storage/vfs",
@@ -371,6 +378,7 @@ var allowedImports = map[string]string{
 		"storage/row storage/sstable storage/table",
 	"storage/internal/intent":       "cql/schema storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/internal/interval":     "",
+	"storage/viewdiff":              "cql/schema cql/token storage/internal/materialized storage/request storage/row",
 	"storage/internal/materialized": "cql cql/schema cql/token storage/request storage/row",
 	"storage/internal/memtable":     "cql/schema cql/token cql/types storage/internal/slab storage/request storage/row",
 	"storage/internal/prefetch":     "",

@@ -134,18 +134,18 @@ func (p *partitionReport) report(r *sstable.Reader, dir string) error {
 	var all [len(partitionFigures)]figures
 	var keys []string
 	matches := 0
-	err := r.TakeCensus(p.now, func(c *sstable.Census) {
+	err := r.TakeCensus(sstable.All(), p.now, func(c *sstable.Census) bool {
 		key := request.KeyText(r.Self().Table(), c.Key)
 		listed := slices.Contains(p.keys, key)
 		if len(p.keys) > 0 && !listed || slices.Contains(p.except, key) {
-			return
+			return true
 		}
 		for i, v := range [...]int64{c.Size, c.Rows, c.Cells, c.AllTombstones()} {
 			all[i].add(v)
 			listed = listed || p.least[i] >= 0 && v >= p.least[i]
 		}
 		if !listed {
-			return
+			return true
 		}
 		p.partition(key, c, origin)
 		if matches++; matches <= maxListedKeys {
@@ -153,6 +153,7 @@ func (p *partitionReport) report(r *sstable.Reader, dir string) error {
 		} else {
 			keys[maxListedKeys-1] = "..."
 		}
+		return true
 	})
 	if err != nil || p.csv {
 		return err

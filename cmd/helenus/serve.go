@@ -15,6 +15,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/logqueue"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/firststart"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/kafka"
@@ -158,6 +159,7 @@ func unlessStopped(ctx context.Context, err error, log *slog.Logger) error {
 
 // banner prints in a few lines what was started and how to connect to it.
 func banner(cfg *config.Config, f *startFlags, native netip.AddrPort, operator, console string, took time.Duration) {
+	out := logqueue.New(os.Stdout) // the log may have filled the pipe
 	data := "in memory, gone when the process ends"
 	if !f.Memory {
 		data = cfg.DataDir
@@ -173,20 +175,20 @@ func banner(cfg *config.Config, f *startFlags, native netip.AddrPort, operator, 
 	case native.Addr().IsLoopback():
 		login = "none (this machine only)"
 	}
-	fmt.Printf("Helenus %s (Cassandra %s compatible, CQL %s, protocol v3-v5)   ready in %d ms\n", version, cql.ReleaseVersion, cql.LanguageVersion,
+	fmt.Fprintf(out, "Helenus %s (Cassandra %s compatible, CQL %s, protocol v3-v5)   ready in %d ms\n", version, cql.ReleaseVersion, cql.LanguageVersion,
 		took.Milliseconds())
-	fmt.Printf("  CQL   %s      cqlsh %s %d      drivers: local data center %q\n", native, native.Addr(), native.Port(), cfg.DC)
-	fmt.Printf("  Data  %s      Auth  %s\n", data, login)
+	fmt.Fprintf(out, "  CQL   %s      cqlsh %s %d      drivers: local data center %q\n", native, native.Addr(), native.Port(), cfg.DC)
+	fmt.Fprintf(out, "  Data  %s      Auth  %s\n", data, login)
 	if operator != "" {
 		host, port, _ := net.SplitHostPort(operator)
-		fmt.Printf("  Admin %s      helenus nodetool -h %s -p %s info\n", operator, host, port)
+		fmt.Fprintf(out, "  Admin %s      helenus nodetool -h %s -p %s info\n", operator, host, port)
 	}
 	if at, _ := netip.ParseAddrPort(operator); console != "" && f.image != "" && at.Addr().IsLoopback() {
-		fmt.Printf("  Web   %s      the console, only inside this container: docs/containers.md shows how to publish it\n", console)
+		fmt.Fprintf(out, "  Web   %s      the console, only inside this container: docs/containers.md shows how to publish it\n", console)
 	} else if console != "" {
-		fmt.Printf("  Web   %s      the console, in a browser\n", console)
+		fmt.Fprintf(out, "  Web   %s      the console, in a browser\n", console)
 	}
-	fmt.Printf("Stop with Ctrl-C. Next: helenus bench write | helenus --help\n")
+	fmt.Fprintf(out, "Stop with Ctrl-C. Next: helenus bench write | helenus --help\n")
 }
 
 // writeReady writes the node's address to the file at path. It renames a temporary file, so that a reader never sees a partial address.

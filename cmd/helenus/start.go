@@ -160,28 +160,6 @@ func handOver(ctx context.Context, cmd *cobra.Command, f *startFlags) (err error
 	return volume.AdviseImport(ctx, err, cfg)
 }
 
-// openLog returns a logger that writes to out. Unless dir is "", the logger also writes to system.log in that folder. The returned
-// function "end" closes the file. If an error has stopped the node, the caller passes that error to "end", which first logs the error to
-// the file.
-func openLog(out *os.File, dir string) (log *slog.Logger, end func(error)) {
-	log = slog.New(instance.NewLogHandler(out))
-	if dir == "" {
-		return log, func(error) {}
-	}
-	file, err := instance.OpenLogFile(dir)
-	if err != nil {
-		log.Warn("There is no system.log", slog.String("error", err.Error()))
-		return log, func(error) {}
-	}
-	return slog.New(instance.NewLogHandler(out, file)), func(err error) {
-		if err != nil {
-			slog.New(instance.NewLogHandler(file)).Error(err.Error())
-		}
-		// The error is ignored, because there is no log left to report it in.
-		_ = file.Close()
-	}
-}
-
 // finalConfig returns the final configuration for a command that opens a node.
 func finalConfig(cmd *cobra.Command, f *startFlags, log *slog.Logger) (*config.Config, error) {
 	given, err := environment(cmd.Flags())

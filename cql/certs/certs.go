@@ -45,7 +45,8 @@ type Store struct {
 	min, max   uint16
 	suites     []uint16
 	now        atomic.Pointer[credentials]
-	// renewed is set once the node's certificate has been replaced. selfTrusted is set once the truststore has accepted that certificate.
+	// renewed is set once the node's certificate has been replaced. selfTrusted is set once the truststore has accepted that
+	// certificate, or has had its issuer.
 	renewed, selfTrusted atomic.Bool
 }
 
@@ -53,7 +54,8 @@ type Store struct {
 type credentials struct {
 	texts         [3][]byte // the texts as read
 	own, outbound tls.Certificate
-	roots         *x509.CertPool
+	authorities   []*x509.Certificate
+	roots         *x509.CertPool // of the authorities
 }
 
 // New loads the stores and checks the options.
@@ -137,19 +139,20 @@ func (t *Store) Reload() (changed bool, err error) {
 			return false, fmt.Errorf("%s.outbound_keystore: %w", t.o.Block, err)
 		}
 	}
-	if c.roots = x509.NewCertPool(); c.texts[1] != nil {
+	if c.texts[1] != nil {
 		text, err := toPEM(t.o.Truststore, c.texts[1], t.o.TruststorePassword, false)
 		if err == nil {
-			c.roots, err = parseRoots(text)
+			c.authorities, err = parseRoots(text)
 		}
 		if err != nil {
 			return false, fmt.Errorf("%s.truststore: %w", t.o.Block, err)
 		}
 	}
+	c.roots = poolOf(c.authorities)
 	if old := t.now.Swap(c); old != nil && !old.own.Leaf.Equal(c.own.Leaf) {
 		t.renewed.Store(true)
 	}
-	if t.o.Dials && t.verifyOwn() == nil {
+	if t.o.Dials && (c.hasIssuer() || t.verifyOwn() == nil) {
 		t.selfTrusted.Store(true)
 	}
 	return true, nil
@@ -229,10 +232,7 @@ func (t *Store) Verify(s tls.ConnectionState) error {
 		return errors.New("the peer sent no certificate")
 	}
 	o := x509.VerifyOptions{
-		Roots: t.now.Load().roots, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
-	}
-	for _, c := range s.PeerCertificates[1:] {
-		o.Intermediates.AddCert(c)
+		Roots: t.now.Load().roots, Intermediates: poolOf(s.PeerCertificates[1:]), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
 	}
 	_, err := s.PeerCertificates[0].Verify(o)
 	return err

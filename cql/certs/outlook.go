@@ -1,9 +1,11 @@
 package certs
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -36,16 +38,30 @@ func (t *Store) Ending(now time.Time) string {
 	return fmt.Sprintf("the certificate of %s expires at %s", t.o.Block, c.NotAfter.UTC().Format(time.RFC3339))
 }
 
-// Distrusted returns an error if the node's own truststore has accepted the node's certificates before, but no longer does. The peers are
-// then likely to refuse them too. A truststore that has never accepted them proves nothing, because it may list only the peers.
+// Distrusted returns an error if the node's own truststore is meant to accept the node's certificates, and does not. The peers are then likely
+// to refuse them too. A truststore that has never had them or their issuer proves nothing, because it may list only the peers.
 func (t *Store) Distrusted() error {
 	if !t.selfTrusted.Load() {
 		return nil
 	}
 	if err := t.verifyOwn(); err != nil {
-		return fmt.Errorf("the truststore of %s no longer accepts the node's own certificate, so other nodes may refuse its next connection: %w", t.o.Block, err)
+		return fmt.Errorf("the truststore of %s does not accept the node's own certificate, so other nodes may refuse its next connection: %w", t.o.Block, err)
 	}
 	return nil
+}
+
+// hasIssuer reports whether an authority of the truststore has signed the node's chain, even with an algorithm that Verify refuses.
+func (c *credentials) hasIssuer() bool {
+	for _, der := range slices.Concat(c.own.Certificate, c.outbound.Certificate) {
+		own, err := x509.ParseCertificate(der)
+		hasSigned := func(a *x509.Certificate) bool {
+			return bytes.Equal(a.RawSubject, own.RawIssuer) && a.CheckSignature(own.SignatureAlgorithm, own.RawTBSCertificate, own.Signature) == nil
+		}
+		if err == nil && slices.ContainsFunc(c.authorities, hasSigned) {
+			return true
+		}
+	}
+	return false
 }
 
 // verifyOwn checks the node's certificates as a peer with the same truststore would.

@@ -67,26 +67,32 @@ func ReadRoots(path string) (*x509.CertPool, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return roots, nil
+	return poolOf(roots), nil
+}
+
+func poolOf(list []*x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, c := range list {
+		pool.AddCert(c)
+	}
+	return pool
 }
 
 // parseRoots returns the certificates among PEM blocks.
-func parseRoots(text []byte) (*x509.CertPool, error) {
-	roots, count := x509.NewCertPool(), 0
+func parseRoots(text []byte) (roots []*x509.Certificate, _ error) {
 	for b, rest := pem.Decode(text); b != nil; b, rest = pem.Decode(rest) {
 		if b.Type != "CERTIFICATE" {
 			continue
 		}
 		switch c, err := x509.ParseCertificate(b.Bytes); {
 		case err == nil:
-			roots.AddCert(c)
-			count++
+			roots = append(roots, c)
 		// A negative serial number is no error, because the CA bundles of operating systems contain an old root certificate that has one.
 		case !strings.Contains(err.Error(), "negative serial number"):
-			return nil, fmt.Errorf("certificate %d: %w", count+1, err)
+			return nil, fmt.Errorf("certificate %d: %w", len(roots)+1, err)
 		}
 	}
-	if count == 0 {
+	if len(roots) == 0 {
 		return nil, errors.New("no certificate found")
 	}
 	return roots, nil

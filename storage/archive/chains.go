@@ -58,14 +58,15 @@ func (all chains) continues(s commitlog.ArchivedSegment) bool {
 
 // warnOfEnds reports each end of a chain beyond which a restore may need writes. That is no error, because only the operator knows when
 // the node has stopped, and when a snapshot without a Position was taken. The parameter "snapshot" may be nil.
-func (all chains) warnOfEnds(log *slog.Logger, until int64, snapshot *Position) {
+func (all chains) warnOfEnds(log *slog.Logger, goal Point, snapshot *Position) {
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		c := all[id]
 		if c.first.First > 1 && !all.continues(c.first) && (snapshot == nil || !snapshot.reaches(c.first)) {
 			log.Warn("The archive lacks the beginning of a commit log. Writes are missing if the snapshot is older than the first segment",
 				slog.Time("first_segment", time.UnixMicro(c.first.Created).UTC()))
 		}
-		if c.last.Records > 0 && c.restorable < until {
+		// A segment that was begun after the goal follows all writes that the goal needs. The restoring node may just have archived one.
+		if c.last.Records > 0 && c.restorable < goal.Until && c.last.Created <= goal.Time {
 			log.Warn("The archive has no write after the point in time. Writes are missing if the node took any after the last segment",
 				slog.Time("last_segment", time.UnixMicro(c.last.Created).UTC()))
 		}
@@ -73,8 +74,8 @@ func (all chains) warnOfEnds(log *slog.Logger, until int64, snapshot *Position) 
 }
 
 // forgetUnnamed ends the chain of the segments that older versions have written.
-func (all chains) forgetUnnamed(log *slog.Logger, until int64) {
-	chains{0: all[0]}.warnOfEnds(log, until, nil)
+func (all chains) forgetUnnamed(log *slog.Logger, goal Point) {
+	chains{0: all[0]}.warnOfEnds(log, goal, nil)
 	delete(all, 0)
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
@@ -53,5 +54,16 @@ func TestSharedArchive(t *testing.T) {
 			err == nil && strings.Count(said.String(), "last_segment=") != 2 {
 			t.Errorf("without %s: %v\n%s", lost, err, &said)
 		}
+	}
+}
+
+// TestLogThatBeginsAfterTheGoal verifies an archive that also has the first segments of the restoring node.
+func TestLogThatBeginsAfterTheGoal(t *testing.T) {
+	mem, goal := vfs.NewMem(), time.Now().Add(-time.Hour).UnixMicro()
+	var said strings.Builder
+	r := restore{to: Target{FS: mem, Log: slog.New(slog.NewTextHandler(&said, nil))}, goal: Point{goal, goal}}
+	err := r.verify(t.Context(), func(yield func(string, error) bool) { yield(segmentsOf(t, mem, "/a")[0], nil) })
+	if err != nil || said.Len() > 0 {
+		t.Errorf("%v\n%s", err, &said)
 	}
 }

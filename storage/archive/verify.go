@@ -63,7 +63,7 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 			return err
 		}
 		if filepath.Base(name) <= previousName { // the archive of another node begins, and older versions do not name their logs
-			logs.forgetUnnamed(r.to.Log, r.goal.Until)
+			logs.forgetUnnamed(r.to.Log, r.goal)
 			unnamed--
 			c = logs.of(commitlog.ArchivedSegment{})
 		}
@@ -117,7 +117,7 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 	if err := r.checkSchema(unfit); err != nil {
 		return err
 	}
-	logs.warnOfEnds(r.to.Log, r.goal.Until, r.to.Snapshot)
+	logs.warnOfEnds(r.to.Log, r.goal, r.to.Snapshot)
 	return nil
 }
 

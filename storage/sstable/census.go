@@ -1,11 +1,15 @@
 package sstable
 
-import "github.com/helenusdb/helenus/storage/row"
+import (
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/row"
+)
 
 // Census counts the content of one partition. Source: org.apache.cassandra.tools.SSTablePartitions.
 type Census struct {
-	Key  []byte
-	Live bool // the partition has no deletion
+	Key   []byte
+	Token token.Token
+	Live  bool // the partition has no deletion
 	// Offset and Size are the partition's position and length in the uncompressed data.
 	Offset, Size int64
 	Rows, Cells  int64
@@ -22,8 +26,20 @@ func (c *Census) AllTombstones() (n int64) {
 	return n
 }
 
+// These are the positions in Census.Tombstones.
+const deletedRows, markers, collections, deletedCells, expiredRows, expiredCells = 0, 1, 2, 3, 4, 5
+
+// Deletions returns the number of tombstones as nodetool tablestats counts them. It leaves out what has expired, and the tombstone that
+// precedes each write of a whole collection.
+func (c *Census) Deletions() int64 {
+	n := c.Tombstones[deletedRows] + c.Tombstones[markers] + c.Tombstones[deletedCells]
+	if !c.Live {
+		n++
+	}
+	return n
+}
+
 func (c *Census) count(r *row.Row, now int64) {
-	const deletedRows, markers, collections, deletedCells, expiredRows, expiredCells = 0, 1, 2, 3, 4, 5
 	if r == nil {
 		c.Tombstones[markers]++
 		return
@@ -46,14 +62,14 @@ func (c *Census) count(r *row.Row, now int64) {
 	}
 }
 
-// TakeCensus calls f with the counts of each partition. The given time, in Unix seconds, decides what has expired. As in Cassandra, the
-// static row is included in the partition's size, but in none of the other counts.
-func (r *Reader) TakeCensus(now int64, f func(*Census)) error {
-	s := r.Self().scan(All())
+// TakeCensus calls f with the counts of each partition in a range, until f returns false. The given time, in Unix seconds, decides what has
+// expired. As in Cassandra, the static row is included in the partition's size, but in none of the other counts.
+func (r *Reader) TakeCensus(rg Range, now int64, f func(*Census) bool) error {
+	s := r.Self().scan(rg)
 	s.hold()
 	defer s.Close()
 	for p := s.next(); p != nil; p = s.next() {
-		c := Census{Key: p.Key, Live: p.Deletion.IsLive(), Offset: p.start}
+		c := Census{Key: p.Key, Token: p.Token, Live: p.Deletion.IsLive(), Offset: p.start}
 		for u := p.Rows.Next(); u != nil; u = p.Rows.Next() {
 			c.count(u.Row, now)
 		}
@@ -61,7 +77,9 @@ func (r *Reader) TakeCensus(now int64, f func(*Census)) error {
 			return err
 		}
 		c.Size = s.Position() - c.Offset
-		f(&c)
+		if !f(&c) {
+			break
+		}
 	}
 	return s.Err()
 }

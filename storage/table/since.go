@@ -8,6 +8,13 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
+// AcquireFlushed returns the store's SSTables as a State without the data of its memtables, so that a long reader keeps no memory. The
+// caller must release it.
+func (st *Store) AcquireFlushed() *State {
+	v := st.Acquire()
+	return &State{Mem: newMemtable(v.Layout.Table, 0), SSTables: v.SSTables, Layout: v.Layout, live: v.live}
+}
+
 // Since returns a read-only view of the store for the read r. The view leaves out the SSTables whose timestamps are all below r.Since, and
 // bypasses the row cache. It is valid until the returned function is called.
 func (st *Store) Since(r *request.Read) (view *Store, release func()) {

@@ -7,7 +7,7 @@ func logins(c *Cluster) []admin.Finding {
 		"Clients need no login on %s.", "Set superuser_password_file, which turns on logins, and restart each node.", "")
 	if c.FirstPassword {
 		found = append(found, unsafe("The role cassandra still has the password that every new cluster has.",
-			"Give the role a password of your own.", "ALTER ROLE cassandra WITH PASSWORD = '...';"))
+			"Give the role a password of your own, in single quotes.", "ALTER ROLE cassandra WITH PASSWORD = NEW_PASSWORD;"))
 	}
 	if c.RolesUnread {
 		found = append(found, admin.Finding{Verdict: admin.Unknown, Problem: "The first password was not checked, because the roles could not be read."})

@@ -38,6 +38,7 @@ type Cluster struct {
 // Node is a member of the cluster.
 type Node struct {
 	Address, HostID string
+	DC, Rack        string
 	// ClockAhead is a lower bound on how far this member's clock is ahead of the clock of the node that runs the checkup.
 	ClockAhead time.Duration
 	// Facts is nil if the node has not answered. The field Silence then gives the reason.
@@ -103,6 +104,9 @@ type Facts struct {
 	// Blockers lists the SSTables that keep expired SSTables from being dropped, at most one for each table.
 	Blockers []Blocker `json:"blockers,omitempty"`
 
+	// Views describes the checks of each materialized view.
+	Views []admin.ViewState `json:"views,omitempty"`
+
 	// Stuck lists the writes that the node cannot complete. The node may not give up on them, because their outcome is already decided.
 	Stuck []stuck.Write `json:"stuck,omitempty"`
 
@@ -140,6 +144,7 @@ var checks = []struct {
 	{votersCheck, "The schema and the ring can change while most voters are up.", false, voters},
 	{"clocks", "The clocks agree.", true, clocks},
 	{"repairs", "No repair is late.", true, repairs},
+	{viewsCheck, "The materialized views agree with their tables.", false, views},
 	{"writes", "No decided write is stuck.", true, stuckWrites},
 	{"power-cuts", "A node with a disk syncs each write before it answers.", true, powerCuts},
 	{feedsCheck, "The change feeds keep up.", false, feeds},
@@ -151,7 +156,7 @@ var checks = []struct {
 }
 
 // occasional lists the checks that appear only if they have a finding.
-var occasional = []string{backupCheck, owedCheck, refillCheck, votersCheck, leftoverCheck, expiryCheck}
+var occasional = []string{backupCheck, owedCheck, refillCheck, votersCheck, leftoverCheck, expiryCheck, viewsCheck}
 
 // If a check has too many findings, it lists the first maxFindings and only counts the rest. A finding names at most maxNames nodes or
 // keyspaces.

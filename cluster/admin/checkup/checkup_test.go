@@ -66,7 +66,7 @@ func TestReplicas(t *testing.T) {
 	const three, two = "e/a e/b e/c", "e/a e/b e/c w/a w/b w/c"
 	for _, x := range []struct{ places, roles, data, unsafe, text string }{
 		{"e/a", "1", "1", "", ""},
-		{"e/a e/a", "2", "e:2", "", ""},
+		{"e/a e/a", "2", "e:2", "replication", "QUORUM fails while one is down"},
 		{"e/a e/a e/a e/a", "3", "3", "", ""},
 		{three + " " + three, "e:3", "e:3", "", ""},
 		{two, "e:3 w:3", "e:3", "", ""},
@@ -78,6 +78,8 @@ func TestReplicas(t *testing.T) {
 		{"e/a", "1", "3", "replication", "asks for 3 replicas, and the ring has 1 node"},
 		{three, "3", "e:3 gone:1", "replication", "asks for 1 replica in gone, which has 0 nodes"},
 		{two, "e:3 w:3", "w:1", "replication", "'NetworkTopologyStrategy', 'w': 3};"},
+		{"o'k/a o'k/a", "2", "2", "replication", `--dc 'o'\''k' --rack a`},
+		{"e/a e/b", "e:3", "e:3", "roles replication", "Add a third node"},
 		{"o'k/a o'k/a", "2", "1", "replication", "'o''k': 2};"},
 		{"e/a e/a e/b e/b", "e:3", "e:3", "racks", "holds 2 of the 3 replicas of some rows of Shop"},
 		{"e/a e/a e/b e/b e/c e/c", "e:3", "3", "racks", "SimpleStrategy ignores racks"},
@@ -93,7 +95,7 @@ func TestFacts(t *testing.T) {
 		unsafe, text string
 		change       func(*Cluster, *Node)
 	}{
-		{"nodes", "nodetool removenode id2", func(_ *Cluster, n *Node) { n.Facts, n.Silence = nil, admin.Down }},
+		{"nodes", "--replace-address n2", func(_ *Cluster, n *Node) { n.Facts, n.Silence = nil, admin.Down }},
 		{"logins", "no login on n2.", func(_ *Cluster, n *Node) { n.Facts.Logins = false }},
 		{"logins", "ALTER ROLE cassandra", func(c *Cluster, _ *Node) { c.FirstPassword = true }},
 		{"", "{unknown The first password was not checked", func(c *Cluster, _ *Node) { c.RolesUnread = true }},

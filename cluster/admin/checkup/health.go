@@ -17,7 +17,8 @@ func silentNodes(c *Cluster) (found []admin.Finding) {
 	for _, n := range c.Nodes {
 		switch n.Silence {
 		case admin.Down:
-			found = append(found, unsafe(fmt.Sprintf("Node %s is down.", n.Address), "Start the node. If it is lost for good, replace or remove it.", "nodetool removenode "+n.HostID))
+			found = append(found, unsafe(fmt.Sprintf("Node %s is down.", n.Address),
+				"Start the node. If it is lost for good, start a new one in its place, "+onNewMachine, c.startCommand(n.DC, n.Rack)+" --replace-address "+shellWord(n.Address)))
 		case admin.EarlierVersion:
 			found = append(found, admin.Finding{
 				Verdict: admin.Unknown, Problem: fmt.Sprintf("Node %s runs an earlier version, which cannot be asked.", n.Address), Fix: "Upgrade the node.",

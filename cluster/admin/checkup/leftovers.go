@@ -68,7 +68,7 @@ func (x *Leftover) finding(node string) admin.Finding {
 
 // shellWord quotes a name for a command line, unless it needs no quotes.
 func shellWord(name string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+./:"
+	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+./:,"
 	if strings.Trim(name, plain) == "" {
 		return name
 	}

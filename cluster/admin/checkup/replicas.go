@@ -34,16 +34,38 @@ func roleReplicas(c *Cluster) []admin.Finding {
 	if problem == "" {
 		return nil
 	}
-	return []admin.Finding{unsafe(fmt.Sprintf("%s %s. Logins can fail while a node is down.", RolesKeyspace, problem), changeReplication, alter(RolesKeyspace, p))}
+	return []admin.Finding{c.replicaFinding(fmt.Sprintf("%s %s. Logins can fail while a node is down.", RolesKeyspace, problem), RolesKeyspace)}
 }
 
 func dataReplicas(c *Cluster) (found []admin.Finding) {
 	for _, name := range slices.Sorted(maps.Keys(c.Keyspaces)) {
-		if problem := replicaProblem(c.Keyspaces[name]); problem != "" && name != RolesKeyspace {
-			found = append(found, unsafe(fmt.Sprintf("Keyspace %s %s.", name, problem), changeReplication, alter(name, c.Keyspaces[name])))
+		p := c.Keyspaces[name]
+		problem := replicaProblem(p)
+		if problem == "" && p.Topology.Size() == 2 {
+			problem = "has 2 replicas on a ring of 2 nodes, so QUORUM fails while one is down"
+		}
+		if problem != "" && name != RolesKeyspace {
+			found = append(found, c.replicaFinding(fmt.Sprintf("Keyspace %s %s.", name, problem), name))
 		}
 	}
 	return found
+}
+
+// replicaFinding adds the remedy to a problem with the replicas of a keyspace. No replication is safe on two nodes, so those need a third.
+func (c *Cluster) replicaFinding(problem, keyspace string) admin.Finding {
+	p := c.Keyspaces[keyspace]
+	t := p.Topology
+	for _, dc := range t.DataCenters() {
+		nodes := owners(t, dc)
+		if t.Size() == 2 && len(nodes) > 0 && p.Strategy.Total(t) >= 2 || len(nodes) == 2 && p.Strategy.PerDC[dc] > 2 {
+			rack := nodes[0].Rack
+			if len(byRack(nodes)) > 1 {
+				rack = "ZONE"
+			}
+			return unsafe(problem, "Add a third node, "+onNewMachine, c.startCommand(dc, rack))
+		}
+	}
+	return unsafe(problem, changeReplication, alter(keyspace, p))
 }
 
 // replicaProblem describes what is wrong with the replication of a keyspace, or returns "" if nothing is. The text continues a sentence

@@ -22,6 +22,7 @@ func Write(out io.Writer, n *Node, jmx bool) error {
 	w.requests(n)
 	w.peers(n)
 	w.feeds(n)
+	w.views(n)
 	w.pools(n)
 	w.caches(n)
 	w.keyspaces(n)
@@ -67,6 +68,13 @@ func (w *writer) requests(n *Node) {
 	g.counter("unavailable_exceptions_total", "unavailables_count", "Requests with too few live replicas.",
 		func(x *Request) int64 { return x.Unavailables })
 	g.counter("failures_total", "failures_count", "Requests that failed on replicas.", func(x *Request) int64 { return x.Failures })
+}
+
+func (w *writer) views(n *Node) {
+	g := groupOf(w, "helenus_view_", n.Views, func(v *admin.ViewState) string { return label("keyspace", v.Keyspace) + label("view", v.Name) })
+	g.gauge("agreed_timestamp_seconds", "agreed_timestamp_seconds", "When the materialized view last agreed with its table, in Unix seconds, or 0.",
+		func(v *admin.ViewState) int64 { return v.Agreed / 1000 })
+	g.gauge("differs", "differs", "1 if a check has found since then that the view differs.", func(v *admin.ViewState) int64 { return One(v.Differs) })
 }
 
 func (w *writer) feeds(n *Node) {

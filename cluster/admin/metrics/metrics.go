@@ -26,6 +26,7 @@ type Node struct {
 	Caches      []Cache
 	Disks       []Disk
 	Feeds       []admin.FeedStatus
+	Views       []admin.ViewState
 	// Tables are ordered by keyspace.
 	Tables []Table
 }

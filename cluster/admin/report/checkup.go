@@ -17,7 +17,7 @@ func (in *Inspector) Checkup(ctx context.Context) admin.Checkup {
 	rep := in.rep
 	c := checkup.Cluster{Keyspaces: map[string]*ring.Placement{}, NamesakeAdvice: metadata.NamesakeAdvice}
 	for _, t := range askAll[checkup.Facts](ctx, in, askFacts, factsTime, false) {
-		n := checkup.Node{Address: t.node.Internode.String(), HostID: t.node.ID.String(), Facts: t.answer, Silence: t.silence}
+		n := checkup.Node{Address: t.node.Internode.String(), HostID: t.node.ID.String(), DC: t.node.DC, Rack: t.node.Rack, Facts: t.answer, Silence: t.silence}
 		if t.node.Internode.Port() == rep.opts.Self.Internode.Port() {
 			n.Address = t.node.Internode.Addr().String()
 		}

@@ -184,6 +184,12 @@ func (rs *Service) pausedBefore() (bool, error) {
 	return err == nil, err
 }
 
+// SchedulePaused reports whether an operator has paused the schedule of a node that has a data folder.
+func (rs *Service) SchedulePaused() bool {
+	paused, err := rs.pausedBefore()
+	return paused && err == nil
+}
+
 // errUnscheduled means that there is no schedule to pause.
 var errUnscheduled = admin.Failed("this node has no schedule of repairs: it is alone, or was started with auto_repair: false")
 

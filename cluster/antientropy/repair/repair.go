@@ -126,6 +126,19 @@ func (rs *Service) repairTable(t *schema.Table) error {
 	return rs.repairKeyspace(run, o, t.Keyspace, []*schema.Table{t})
 }
 
+// RepairPrimaryRanges runs a full repair of a table in the ranges whose first replica is this node, and waits for its end.
+func (rs *Service) RepairPrimaryRanges(ctx context.Context, t *schema.Table) error {
+	s := rs.opts.Cluster.State()
+	if p := s.Placements.Of(t.Keyspace); p == nil || p.Strategy.Total(s.Topology) < 2 || !rs.opts.Cluster.HasPeers() {
+		return nil
+	}
+	run := rs.repairs.add(false)
+	defer rs.repairs.remove(run)
+	o := &admin.RepairOptions{Names: admin.Names{Keyspace: t.Keyspace}, JobThreads: 1, Full: true, PrimaryRange: true, IgnoreUnreplicated: true}
+	_, err := rs.newCommand(run, o, t.Keyspace, []*schema.Table{t}).begin(ctx, s)
+	return err
+}
+
 func (r *repairs) add(scheduled bool) *repairRun {
 	r.mu.Lock()
 	defer r.mu.Unlock()

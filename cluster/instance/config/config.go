@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/helenusdb/helenus/cluster/admin/largest"
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cluster/instance/protections"
 	"github.com/helenusdb/helenus/cluster/instance/sinks"
@@ -67,6 +68,7 @@ type Config struct {
 	// Console turns on the web console on the admin port.
 	Console               bool
 	History               bool
+	TopPartitions         largest.Settings
 	Access                auth.Settings
 	CIDRModeNamed         bool   // cidr_authorizer has the parameter cidr_authorizer_mode
 	CommitlogSync         string // periodic, batch or group

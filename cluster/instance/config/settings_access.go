@@ -84,6 +84,18 @@ var accessSettings = section{"Who may connect, and do what", []setting{
 		says("Serve the [web console](console.md) on the admin port, at the path `/`."),
 	truth("history_enabled", func(c *Config) *bool { return &c.History }).byDefault(true).
 		says("Keep 14 days of [metrics, statements and events](statements.md#history) in the data folder, in at most 32 MiB."),
+	truth("top_partitions_enabled", func(c *Config) *bool { return &c.TopPartitions.Enabled }).byDefault(true).
+		says("Let `nodetool tablestats` and the console [find the largest partitions](operations.md#find-the-largest-partitions)."),
+	number("max_top_size_partition_count", func(c *Config) *int { return &c.TopPartitions.SizeCount }).byDefault(10).
+		mustBe("0 or more", func(n int) bool { return n >= 0 }).
+		says("How many of a table's largest partitions `nodetool tablestats` lists."),
+	number("max_top_tombstone_partition_count", func(c *Config) *int { return &c.TopPartitions.TombstoneCount }).byDefault(10).
+		mustBe("0 or more", func(n int) bool { return n >= 0 }).
+		says("How many of a table's partitions with the most tombstones `nodetool tablestats` lists."),
+	size("min_tracked_partition_size", "", "", func(c *Config) *int64 { return &c.TopPartitions.MinBytes }).byDefault(1 << 20).
+		says("The size that a partition must have in one SSTable for `nodetool tablestats` to list it."),
+	number("min_tracked_partition_tombstone_count", func(c *Config) *int { return &c.TopPartitions.MinTombstones }).byDefault(5000).
+		says("The number of tombstones that a partition must have in one SSTable for `nodetool tablestats` to list it."),
 	truth("admin_allow_local_users", func(c *Config) *bool { return &c.AdminForAllUsers }).
 		says("Let every user of the machine do everything on the admin port, even if the node requires logins."),
 }}

@@ -33,7 +33,8 @@ var internodeSettings = section{"Between nodes", []setting{
 			return err
 		}, shown: func(c *Config) string { return strconv.FormatBool(c.Internode.AutoRepair) }}).byDefault(true).
 		says("Repair each token range automatically, at least once in half of `gc_grace_seconds`, so that deleted rows never come " +
-			"back. A cluster of one node has nothing to repair."),
+			"back. A cluster of one node has nothing to repair. " +
+			"Also compare materialized views with their tables, and rebuild those that differ."),
 	tuned(tuning.FullRepairInterval),
 	tuned(tuning.BatchlogStrategy),
 	tuned(tuning.SyncConditionalWrites),

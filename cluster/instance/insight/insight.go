@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/history"
+	"github.com/helenusdb/helenus/cluster/admin/largest"
 	"github.com/helenusdb/helenus/cluster/admin/report"
 	"github.com/helenusdb/helenus/cluster/node"
 	"github.com/helenusdb/helenus/cql/errorcount"
@@ -28,6 +29,7 @@ import (
 type Options struct {
 	Node       *node.Node
 	Statements *statements.Table
+	Largest    *largest.Finder
 	// Checker is session.Handler.Checker.
 	Checker func(context.Context, statements.Viewer, time.Duration) *impact.Checker
 	// Server returns the CQL server, or nil while that is off. Errors returns the numbers of errors that clients have got.
@@ -121,6 +123,7 @@ func (s *Service) disconnect(role string) {
 func (s *Service) Verbs() []admin.Handler {
 	return []admin.Handler{
 		admin.DiagnoseVerb.By(s.diagnose),
+		admin.LargestPartitionsVerb.By(s.ownLargest),
 		admin.TopQueriesVerb.By(func(ctx context.Context, a admin.QuerySelection) (admin.TopQueries, error) {
 			return s.TopQueries(ctx, a, statements.Viewer{All: true})
 		}),
@@ -138,6 +141,8 @@ type question struct {
 	Profile     *admin.Profile `json:"profile,omitempty"`
 	DroppedRole string         `json:"dropped_role,omitempty"`
 	LockedRole  string         `json:"locked_role,omitempty"`
+	// Largest asks for an admin.LargestPartitions.
+	Largest bool `json:"largest,omitempty"`
 	// Known asks for a history.Report with the statements that have run lately in this keyspace. It comes together with Totals, which
 	// earlier versions answer instead.
 	Known string `json:"known,omitempty"`
@@ -162,6 +167,8 @@ func (s *Service) Answer(ctx context.Context, text string) (any, error) {
 		return s.ownKnown(q.Known), nil
 	case q.Failure != 0:
 		return s.o.Statements.LastFailure(q.Failure, q.Viewer), nil
+	case q.Largest:
+		return s.ownLargest(ctx, admin.StatsArguments{})
 	case q.Running:
 		return s.ownRunning(q.Viewer), nil
 	case q.Cancel != 0:

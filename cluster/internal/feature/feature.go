@@ -64,6 +64,8 @@ var (
 	NewestTimestamps = &Feature{refusals: unserved}
 	// Inspections answer the questions of the console and of nodetool checkup. An older peer is shown as running an earlier version.
 	Inspections = &Feature{refusals: []Phrase{Unserved, UnknownQuestion}}
+	// ViewChecks compare a materialized view with its table. While a peer of format 13 or lower is a member, no view is checked.
+	ViewChecks = &Feature{refusals: unserved}
 	// PurgeMarks record which tombstones a node has purged. Beside a peer of format 11 or lower, a damaged replica sets aside all rows that
 	// only it has.
 	PurgeMarks = &Feature{refusals: unserved}

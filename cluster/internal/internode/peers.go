@@ -29,6 +29,7 @@ var DataVerbs = [...]messaging.Verb{
 	messaging.TruncateStep, messaging.SiftedHint, messaging.Relay, messaging.Relayed, messaging.Survey, messaging.Migration,
 	messaging.TransactionPrepare, messaging.TransactionAccept, messaging.TransactionCommit, messaging.TransactionFinish, messaging.TransactionOrder,
 	messaging.TransactionNewest, messaging.FeedFetch, messaging.FeedSync, messaging.FeedBeat, messaging.FeedPull,
+	messaging.ViewCheck,
 }
 
 // ErrStarting is what a node answers before its storage engine is open.

@@ -180,7 +180,7 @@ func (g *gather) repair(done func(error)) {
 	}
 	g.c.repairs.Add(1)
 	defer g.c.Depart().Add(-1)
-	if g.rd.Table.Options.ReadRepair == "NONE" || g.c.truncating(g.rd.Table.ID, g.begun) {
+	if g.rd.Table.Options.ReadRepair == "NONE" || g.c.refuseCopy(g.rd.Table.ID, g.begun) != nil {
 		done(nil)
 		return
 	}

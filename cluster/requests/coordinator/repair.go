@@ -386,8 +386,8 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 		lacks[i] = r.watchOld(rd, answer.Diff(r.layout, merged, theirs, nil, false))
 	}
 	defer r.c.Depart().Add(-1)
-	if r.c.truncating(r.Table.ID, r.begun) {
-		return ErrTruncating
+	if err := r.c.refuseCopy(r.Table.ID, r.begun); err != nil {
+		return err
 	}
 	return r.send(lacks)
 }

@@ -41,6 +41,9 @@ type truncated struct {
 	begun time.Time
 	// ended is when the latest truncation ended.
 	ended time.Time
+	// held is set while HoldCopies is in force, and released is when it last ended.
+	held     bool
+	released time.Time
 }
 
 // landedEvery is the polling interval of two methods. Land polls until the running writes have ended, and Admit polls until a truncation

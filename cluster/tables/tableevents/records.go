@@ -35,6 +35,14 @@ const (
 	// ImportRepaired is the time of the latest import that this node has followed up with a repair. Only tables with views get that
 	// repair.
 	ImportRepaired Kind = "import repaired"
+	// ViewSuspected is the time at which rows of a materialized view or of its table last came or went outside of writes.
+	ViewSuspected Kind = "view suspected"
+	// ViewChecked is the time of the last comparison that ended a check of a view. ViewAgreed is that of the last one without a difference.
+	ViewChecked Kind = "view checked"
+	ViewAgreed  Kind = "view agreed"
+	// ViewDiffered is the time at which the last rebuild of a view began. ViewRebuilt is when this node last discarded the view's old data.
+	ViewDiffered Kind = "view differed"
+	ViewRebuilt  Kind = "view rebuilt"
 	// firstSchema holds the schema's epoch at this node's first start, in the place where other kinds have a time. The record has the zero
 	// table id.
 	firstSchema Kind = "first schema"

@@ -251,6 +251,7 @@ func (ops *Service) Restore(ctx context.Context, r admin.RestoreStep) (state adm
 		ops.opts.Replica.Voter().Distrust()
 	case admin.RestoreEnd:
 		err = area.End(ctx)
+		ops.opts.ViewChecks.Suspect(t)
 	case admin.RestoreTally:
 		var all row.Tally
 		all, err = ops.Tally(ctx, t, r.Now, max(r.Latest, row.LastExpiry))

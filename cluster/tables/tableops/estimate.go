@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
@@ -14,9 +15,15 @@ import (
 // sampledSSTables is the number of SSTables from which a compression estimate is made. The largest ones hold most of the data.
 const sampledSSTables = 4
 
-// EstimateCompression implements admin.Compactor.
+// EstimateCompression implements admin.Compactor. It first flushes a table that has no SSTable, because only SSTables can be sampled.
 func (ops *Service) EstimateCompression(ctx context.Context, t *schema.Table) (admin.CompressionEstimate, error) {
-	out := admin.CompressionEstimate{Compressors: []admin.CompressorEstimate{}}
+	class := t.Options.Compression["class"]
+	out := admin.CompressionEstimate{Class: class[strings.LastIndex(class, ".")+1:], Compressors: []admin.CompressorEstimate{}}
+	if stats, err := ops.opts.Engine.TableStats(t.ID); err == nil && stats.LiveSSTableCount == 0 { // Engine.Live reports a dropped table
+		if err := ops.Flush(ctx, []*schema.Table{t}); err != nil {
+			return out, err
+		}
+	}
 	ops.estimating.Lock()
 	defer ops.estimating.Unlock()
 	live, err := ops.opts.Engine.Live(t.ID)
@@ -30,6 +37,7 @@ func (ops *Service) EstimateCompression(ctx context.Context, t *schema.Table) (a
 	var sampled float64
 	for i, f := range files {
 		out.Uncompressed, out.Stored = out.Uncompressed+f.Reader().DataLength(), out.Stored+f.Reader().DataSize()
+		out.Other += f.Size() - f.Reader().DataSize()
 		if i < sampledSSTables {
 			sampled += float64(f.Reader().DataLength())
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/migration/migrationbar"
@@ -17,6 +18,10 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
+
+// rebuiltKept is how long the snapshot of a rebuilt view's old data is kept without auto_snapshot_ttl. It must expire, because no operator
+// has asked for the rebuild.
+const rebuiltKept = 10 * 24 * time.Hour
 
 // EngineHooks returns the callbacks that the engine runs when it adds or removes SSTables.
 func EngineHooks(opts HooksOptions) storage.Hooks {
@@ -65,6 +70,14 @@ func EngineHooks(opts HooksOptions) storage.Hooks {
 				return fmt.Errorf("the automatic snapshot has no room: %w. To do without it: ALTER TABLE %s.%s WITH allow_auto_snapshot = false", err, t.Keyspace, t.Name)
 			}
 			return err
+		}
+		h.Rebuilt = func(view *schema.Table, old []*table.File) error {
+			if !allowed(view) || len(old) == 0 {
+				return nil
+			}
+			options := opts.Store.SnapshotOptions(cmp.Or(ttl, rebuiltKept))
+			tag := fmt.Sprintf("rebuilt-%d-%s", e.Snapshots().Stamp(options.Now), view.Name)
+			return e.Snapshots().TakeFiles(context.Background(), tag, options, view, old)
 		}
 		h.SaveDropped = func(name, dir string, sstables []sstable.Descriptor) error {
 			options := opts.Store.SnapshotOptions(ttl)

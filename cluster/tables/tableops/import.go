@@ -30,6 +30,7 @@ func (ops *Service) RestoreLog(ctx context.Context, goal archive.Point, segments
 	stats, err := ops.opts.Engine.Restore(ctx, goal, events, segments)
 	if err == nil && stats.Mutations > 0 {
 		err = events.TakeOver(ctx)
+		ops.opts.ViewChecks.Suspect(ops.opts.Engine.Tables()...)
 	}
 	return stats, err
 }
@@ -127,6 +128,7 @@ func (ops *Service) RefreshAtStart(t *schema.Table) {
 	if err == nil {
 		log.Info("Loaded SSTables that were copied into a table's folder", slog.Int("sstables", count))
 		err = ops.opts.Views.RefillViews(ops.opts.Life, t)
+		ops.opts.ViewChecks.Suspect(t)
 	}
 	if err != nil {
 		log.Error("Cannot load the SSTables that were copied into a table's folder", slog.Any("reason", err))
@@ -134,6 +136,7 @@ func (ops *Service) RefreshAtStart(t *schema.Table) {
 }
 
 func (ops *Service) afterImport(ctx context.Context, t *schema.Table) (warning string, err error) {
+	defer ops.opts.ViewChecks.Suspect(t)
 	ops.opts.Replica.Voter().Distrust()
 	advice, err := ops.dropForeign(ctx, t)
 	err = errors.Join(err, ops.opts.Views.RefillViews(ctx, t))

@@ -58,6 +58,7 @@ type Options struct {
 	Salvager      *refillpart.Salvager
 	Schemas       *schemachange.Changer
 	Views         *viewbuild.Builder
+	ViewChecks    interface{ Suspect(...*schema.Table) }
 
 	// Damaged applies disk_failure_policy to a damaged SSTable.
 	Damaged func(error) `nil:"if the policy lets the node go on"`

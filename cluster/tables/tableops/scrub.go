@@ -132,6 +132,7 @@ func (ops *Service) scrubTable(ctx context.Context, m *compaction.Manager, t *sc
 	if err == nil && len(found) > 0 && !ops.opts.Cluster.HasPeers() {
 		err = ops.opts.Views.RenewViews(t)
 	}
+	ops.opts.ViewChecks.Suspect(t)
 	return found, err
 }
 

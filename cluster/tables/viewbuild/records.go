@@ -14,11 +14,13 @@ import (
 // its commit log, before a Builder can exist.
 type Records struct {
 	opts RecordsOptions
-	// The mutex "noting" is held while a view's record in system.built_views is written. It also guards the map "voided".
+	// The mutex "noting" is held while a view's record in system.built_views is written. It also guards the maps.
 	noting sync.Mutex
 	// The map "voided" counts, for each view, how often the view was marked as not built. If this number changes while a build runs, the
 	// build must run again.
 	voided map[schema.UUID]int
+	// filling counts the running builds of each view that has any.
+	filling map[schema.UUID]int
 }
 
 // HoldsRecords reports whether a table stores the Records. Its rows are no valid values of its columns, because they have the id of a view
@@ -84,6 +86,12 @@ func (rc *Records) VoidReused(s *metadata.State, epoch uint64, stopBuild func(sc
 func (rc *Records) complete(id schema.UUID, build func() error) error {
 	rc.noting.Lock()
 	defer rc.noting.Unlock()
+	rc.filling[id]++
+	defer func() {
+		if rc.filling[id]--; rc.filling[id] == 0 {
+			delete(rc.filling, id)
+		}
+	}()
 	for {
 		voided := rc.voided[id]
 		rc.noting.Unlock()
@@ -96,4 +104,11 @@ func (rc *Records) complete(id schema.UUID, build func() error) error {
 			return nil
 		}
 	}
+}
+
+// isFilling reports whether a build of a view is running.
+func (rc *Records) isFilling(id schema.UUID) bool {
+	rc.noting.Lock()
+	defer rc.noting.Unlock()
+	return rc.filling[id] > 0
 }

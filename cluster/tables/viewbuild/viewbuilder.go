@@ -66,7 +66,7 @@ type RecordsOptions struct {
 
 // NewRecords returns the Records that are stored in an engine.
 func NewRecords(o RecordsOptions) *Records {
-	return &Records{opts: needs.All(o), voided: map[schema.UUID]int{}}
+	return &Records{opts: needs.All(o), voided: map[schema.UUID]int{}, filling: map[schema.UUID]int{}}
 }
 
 // Builder fills new materialized views from this node's rows of their base tables. It stores a record of each finished build in
@@ -174,7 +174,7 @@ func (vb *Builder) buildView(ctx context.Context, t *schema.Table) {
 	log := vb.opts.Log.With(slog.String("view", t.Keyspace+"."+t.Name))
 	vb.opts.Log.Info("Starting build of view(" + t.Keyspace + "." + t.Name + ")")
 	vb.writeBuildStatus(ctx, statusKey(t), "STARTED", vb.opts.Clock.Timestamp())
-	fill := func() error { return vb.fillView(ctx, t) }
+	fill := func() error { return vb.FillView(ctx, t) }
 	for err, told := vb.opts.ViewRecords.complete(t.ID, fill), false; err != nil; err = vb.opts.ViewRecords.complete(t.ID, fill) {
 		if ctx.Err() == nil && !told && localdata.UnlessDropped(err) != nil {
 			told = true
@@ -195,10 +195,10 @@ func (vb *Builder) buildView(ctx context.Context, t *schema.Table) {
 	vb.opts.Log.Info("Marking view(" + t.Keyspace + "." + t.Name + ") as built")
 }
 
-// fillView derives a view's rows from this node's rows of the base table. If data move between nodes meanwhile, fillView repeats the work
+// FillView derives a view's rows from this node's rows of the base table. If data move between nodes meanwhile, FillView repeats the work
 // after the move. That is needed because base rows that arrive by streaming do not update the view. The sending node may not have built
 // the view rows for those base rows either.
-func (vb *Builder) fillView(ctx context.Context, t *schema.Table) error {
+func (vb *Builder) FillView(ctx context.Context, t *schema.Table) error {
 	for {
 		before := vb.opts.Cluster.Metadata()
 		vb.running.Add(1)
@@ -286,7 +286,7 @@ func (vb *Builder) RenewViews(t *schema.Table) error {
 			err = vb.opts.ViewRecords.complete(v.ID, func() error { return vb.opts.Engine.BuildView(vb.opts.Life, v.ID) })
 		}
 		if localdata.UnlessDropped(err) != nil {
-			return fmt.Errorf("the materialized view %s.%s is not built again: drop and create it: %w", v.Keyspace, v.Name, err)
+			return fmt.Errorf("the materialized view %s.%s is not built again: run nodetool checkviews: %w", v.Keyspace, v.Name, err)
 		}
 	}
 	return nil
@@ -303,6 +303,13 @@ func (vb *Builder) Built() []system.BuiltView {
 		}
 	}
 	return out
+}
+
+// IsComplete reports whether this node has built a view, and is not filling it again after an import or a loss.
+func (vb *Builder) IsComplete(view schema.UUID) bool {
+	vb.mu.Lock()
+	defer vb.mu.Unlock()
+	return vb.done[view] && !vb.opts.ViewRecords.isFilling(view)
 }
 
 // Building reports whether a build is reading its base table, or waits for its turn to read it.

@@ -43,17 +43,18 @@ const (
 )
 
 // Connect finds all nodes of a cluster. The caller gives at least one admin address, of the form HOST or HOST:PORT. Every other node is
-// expected at its internode address, on the same admin port as the first given address. If skipDown is set, Connect leaves out the nodes
+// called at its internode address, on the same admin port as the first given address, or else through the first node's relay. If skipDown is set, Connect leaves out the nodes
 // that the first node sees as down.
 func Connect(ctx context.Context, addresses []string, access nodetool.Access, skipDown bool) (*Cluster, error) {
 	c := &Cluster{again: func(ctx context.Context) (*Cluster, error) { return Connect(ctx, addresses, access, skipDown) }}
 	for _, a := range addresses {
-		if err := c.add(ctx, AdminAddress(a), access); err != nil {
+		if err := c.add(ctx, AdminAddress(a), nodetool.NewClient(AdminAddress(a), access)); err != nil {
 			return nil, err
 		}
 	}
 	_, port, _ := net.SplitHostPort(c.nodes[0].address)
 	c.members = c.layout().Nodes
+	relayFirst := false
 	for _, x := range c.members {
 		if c.node(x.Host) != nil || !x.Up && skipDown {
 			continue
@@ -61,15 +62,32 @@ func Connect(ctx context.Context, addresses []string, access nodetool.Access, sk
 		if !x.Up {
 			return nil, fmt.Errorf("node %s is down", x.Address)
 		}
-		err := c.add(ctx, net.JoinHostPort(x.Address.String(), port), access)
-		if err == nil && c.node(x.Host) == nil {
-			err = errors.New("another node answers at its address")
+		address := net.JoinHostPort(x.Address.String(), port)
+		relayed := c.nodes[0].Through(x.Host.String())
+		// Once one admin port was closed, the others probably are, and a firewall makes each attempt wait.
+		if relayFirst && c.addMember(ctx, x, x.Address.String(), relayed) == nil {
+			continue
 		}
-		if err != nil {
-			return nil, fmt.Errorf("node %s: %w\nStart each node with --admin-address and --admin-token-file, or name its admin endpoint with --host", x.Host, err)
+		directErr := c.addMember(ctx, x, address, nodetool.NewClient(address, access))
+		if directErr == nil {
+			continue
 		}
+		if err := c.addMember(ctx, x, x.Address.String(), relayed); err != nil {
+			return nil, fmt.Errorf("node %s: %w\nThrough %s: %w\nOr start each node with --admin-address and --admin-token-file, or name its admin endpoint with --host",
+				x.Host, directErr, c.nodes[0].address, err)
+		}
+		relayFirst = true
 	}
 	return c, nil
+}
+
+// addMember is like add, for a client that must lead to the node x.
+func (c *Cluster) addMember(ctx context.Context, x admin.LayoutNode, address string, client *nodetool.Client) error {
+	err := c.add(ctx, address, client)
+	if err == nil && c.node(x.Host) == nil {
+		return errors.New("another node answers at its address")
+	}
+	return err
 }
 
 // reconnect finds the nodes anew.
@@ -89,8 +107,8 @@ func AdminAddress(host string) string {
 	return host
 }
 
-func (c *Cluster) add(ctx context.Context, address string, access nodetool.Access) error {
-	n := &node{Client: nodetool.NewClient(address, access), address: address}
+func (c *Cluster) add(ctx context.Context, address string, client *nodetool.Client) error {
+	n := &node{Client: client, address: address}
 	if err := n.refresh(ctx); err != nil {
 		return err
 	}

@@ -72,10 +72,8 @@ func (d *delivery) put(ctx context.Context, to receiver, name string, size int64
 // rows of the SSTable, or needs none of them.
 func (d *delivery) receipt() string { return "received." + d.number }
 
-func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
-	if len(to) == 0 {
-		return nil
-	}
+// open sets d.reader, after downloading the SSTable if necessary. The caller calls d.close, also after an error.
+func (d *delivery) open(ctx context.Context) (err error) {
 	if d.owned, err = parseSpans(d.partitioner, d.manifest.Spans[d.source.Host][d.table.Keyspace]); err != nil {
 		return err
 	}
@@ -86,7 +84,6 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
 	d.dir = filepath.ToSlash(dir)
 	if d.source.dir == "" {
 		err = d.download(ctx)
@@ -94,10 +91,24 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 	if err == nil {
 		d.reader, err = d.source.open(d.fs, d.files(), cmp.Or(d.source.original, d.table))
 	}
-	if err != nil {
+	return err
+}
+
+func (d *delivery) close() {
+	if d.reader != nil {
+		d.reader.Close()
+	}
+	_ = os.RemoveAll(d.dir) // the system clears its temporary folder
+}
+
+func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
+	if len(to) == 0 {
+		return nil
+	}
+	defer d.close()
+	if err := d.open(ctx); err != nil {
 		return err
 	}
-	defer d.reader.Close()
 	if err := d.cluster.checkExpiry(d.reader); err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ func RestoreExcerpt(ctx context.Context, c *Cluster, s Store, m *Manifest, e Exc
 	}
 	defer o.Report.warnOf(lacks)
 	o.Keyspaces = part.Keyspaces
-	return Restore(ctx, c, s, part, o)
+	return restorePart(ctx, c, s, m, part, o)
 }
 
 // excerpt returns the manifest that a backup of only the excerpt would have had under its new name. It refers to the objects of m.

@@ -59,7 +59,15 @@ type restorer struct {
 
 // Restore loads a backup into a running cluster. After an error, calling Restore again with the same arguments continues where it stopped.
 func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOptions) error {
-	r := &restorer{RestoreOptions: o, cluster: c, store: s, manifest: m, occupied: "truncate or drop it, or give --merge"}
+	return restorePart(ctx, c, s, m, m, o)
+}
+
+// mergeLimit is for an operator who hopes to undo wrong writes.
+const mergeLimit = "--merge undoes no later write or deletion. To get the rows as they were, restore beside the original with --table and --as"
+
+// restorePart restores m, which is the backup "whole" or an excerpt of it.
+func restorePart(ctx context.Context, c *Cluster, s Store, whole, m *Manifest, o RestoreOptions) error {
+	r := &restorer{RestoreOptions: o, cluster: c, store: s, manifest: m, occupied: "truncate or drop it, or give --merge. " + mergeLimit}
 	changes, err := r.check(ctx)
 	if err == nil && !o.Roles && !slices.Contains(o.Keyspaces, authKeyspace) {
 		err = r.chooseRoles(ctx)
@@ -74,10 +82,14 @@ func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOpt
 		return fmt.Errorf("%w\nNothing was changed", err)
 	}
 	defer o.Report.warnOf(m.lacks(r.Keyspaces))
+	defer r.tellLostGrants(ctx, whole, changes)
 	if err := r.run(ctx, changes); err != nil {
 		return fmt.Errorf("%w\nThe restore is not complete. Continue it with --name %s", err, m.Name)
 	}
 	r.restoreFeeds(ctx)
+	if o.Merge {
+		o.Report.printf("%s", mergeLimit)
+	}
 	return nil
 }
 

@@ -3,13 +3,17 @@ package backup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/progressbar"
 )
 
 // failingStore cannot read the SSTables of the keyspace z, which a restore brings after the roles.
@@ -55,5 +59,36 @@ func TestRolesAreRestoredOnlyWhereNoneWereCreated(t *testing.T) {
 		time.Sleep(time.Second)
 		r.must(r.restore(store, m, RestoreOptions{Roles: true, Merge: true}))
 		r.expect(1, cql.One, app)
+	})
+}
+
+// TestRestoreTellsWhatItCannotBringBack restores a table that was dropped with its permissions, and then one from which a row was deleted.
+func TestRestoreTellsWhatItCannotBringBack(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		r := startRig(t, 2, "authenticator: PasswordAuthenticator\nauthorizer: CassandraAuthorizer\n")
+		r.Run(r.conn, keyspace("z", 2), `CREATE TABLE z."T" (p int PRIMARY KEY)`, `INSERT INTO z."T" (p) VALUES (1)`, "CREATE TABLE z.stays (p int PRIMARY KEY)",
+			`CREATE ROLE "App"`, `GRANT SELECT, MODIFY, DROP ON z."T" TO "App"`, `GRANT SELECT ON z.stays TO "App"`, `REVOKE DROP ON z."T" FROM "App"`)
+		store := r.newStore()
+		m := r.backUp(store, "night")
+		restore := func(merge bool) string {
+			var out strings.Builder
+			o := RestoreOptions{Merge: merge, Jobs: 1, TempDir: t.TempDir(), Report: &Report{Out: progressbar.New(&out, progressbar.Bytes)}}
+			err := RestoreExcerpt(harness.Context(t), r.connect(), store, m, Excerpt{"z", "T", "z", "T"}, o)
+			return fmt.Sprint(out.String(), err)
+		}
+		r.Run(r.conn, `DROP TABLE z."T"`)
+		statements := regexp.MustCompile(`GRANT .*;`).FindAllString(restore(false), -1)
+		if want := `GRANT MODIFY, SELECT ON TABLE z."T" TO "App";`; len(statements) != 2 || !slices.Contains(statements, want) {
+			t.Fatalf("%q, want the creator's permissions and %s", statements, want)
+		}
+		r.Run(r.conn, statements...)
+		r.expect(3, cql.One, `LIST ALL PERMISSIONS OF "App"`)
+
+		r.Run(r.conn, `DELETE FROM z."T" WHERE p = 1`)
+		for _, merge := range []bool{false, true} {
+			if out := restore(merge); !strings.Contains(out, mergeLimit) || strings.Contains(out, "GRANT") {
+				t.Errorf("merge %t: %s", merge, out)
+			}
+		}
 	})
 }

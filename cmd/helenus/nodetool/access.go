@@ -1,6 +1,7 @@
 package nodetool
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -10,9 +11,11 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/certs"
+	"github.com/helenusdb/helenus/internal/dialer"
 	"github.com/helenusdb/helenus/internal/textfile"
 )
 
@@ -77,25 +80,25 @@ func (a *Access) tlsConfig(address string) *tls.Config {
 	return c
 }
 
-var errOtherToken error = &admin.Error{
-	Kind: admin.KindDenied, Message: "the admin endpoint requires its token: the given password is not that token, and was not sent",
-}
-
-// tokenTLSConfig returns the configuration for an endpoint with admin.TokenCertificates. A caller that logs in as a role does not have the
-// token, and cannot check the certificate. Its password is then hidden only from those who read the traffic without changing it.
-func (a *Access) tokenTLSConfig() *tls.Config {
-	c := &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13} // VerifyConnection does the check
-	if a.User != "" {
-		return c
+// dialWithToken connects to an endpoint with admin.RandomCertificates. A caller that logs in as a role does not have the token, and cannot
+// check the endpoint. Its password is then hidden only from those who read the traffic without changing it.
+func (a *Access) dialWithToken(ctx context.Context, network, address string) (net.Conn, error) {
+	plain, err := dialer.Within(dialTime)(ctx, network, address)
+	if err != nil {
+		return nil, err
 	}
-	c.VerifyConnection = func(s tls.ConnectionState) error {
-		own, err := admin.TokenCertificates(a.Password)
-		if err == nil && own.Verify(s) != nil {
-			return errOtherToken
-		}
-		return err
+	c := tls.Client(plain, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13}) // CheckToken does the check
+	if err = c.SetDeadline(time.Now().Add(handshakeTime)); err == nil {
+		err = c.HandshakeContext(ctx)
 	}
-	return c
+	if err == nil && a.User == "" {
+		err = admin.CheckToken(c, a.Password)
+	}
+	if err != nil {
+		_ = c.Close() // the first error is the cause
+		return nil, err
+	}
+	return c, c.SetDeadline(time.Time{})
 }
 
 // readPassword reads a password from a file. If the file holds a single word, that word is the password. Otherwise the password is the

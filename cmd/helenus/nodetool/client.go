@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,12 +25,19 @@ import (
 // maxAnswer is the maximum number of bytes that are read from a node's answer.
 const maxAnswer = 256 << 20
 
+// These limit the opening of a connection, and its handshake.
+const dialTime, handshakeTime = 5 * time.Second, 30 * time.Second
+
 // Client calls one admin endpoint.
 type Client struct {
 	address string
-	access  Access
-	http    *http.Client
-	// byToken serves an endpoint that derives its certificate from its token.
+	// relay, unless nil, sends all requests, and its node passes them on to the node whose host id is "target".
+	relay  *Client
+	target string
+
+	access Access
+	http   *http.Client
+	// byToken serves an endpoint that has a token in place of a certificate.
 	byToken  *http.Client
 	greeting atomic.Pointer[greeting] // nil until the first call, and after a refusal
 }
@@ -46,13 +52,13 @@ type greeting struct {
 
 // NewClient returns a client of the endpoint at host:port.
 func NewClient(address string, a Access) *Client {
-	with := func(c *tls.Config) *http.Client {
-		return &http.Client{Transport: &http.Transport{
-			DialContext: dialer.Within(5 * time.Second), MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second,
-			TLSClientConfig: c, TLSHandshakeTimeout: 30 * time.Second,
-		}}
+	usual := &http.Transport{
+		DialContext: dialer.Within(dialTime), MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second,
+		TLSClientConfig: a.tlsConfig(address), TLSHandshakeTimeout: handshakeTime,
 	}
-	return &Client{address: address, access: a, http: with(a.tlsConfig(address)), byToken: with(a.tokenTLSConfig())}
+	byToken := usual.Clone()
+	byToken.DialTLSContext = a.dialWithToken
+	return &Client{address: address, access: a, http: &http.Client{Transport: usual}, byToken: &http.Client{Transport: byToken}}
 }
 
 func newClient(p *parsed) (*Client, error) {
@@ -164,6 +170,10 @@ func (c *Client) greet(ctx context.Context) (*greeting, error) {
 
 // do sends a request and returns the body of a successful answer.
 func (c *Client) do(req *http.Request) (io.ReadCloser, error) {
+	if c.relay != nil {
+		req.URL.Path = admin.RelayPath + c.target + req.URL.Path
+		return c.relay.do(req)
+	}
 	g, err := c.greet(req.Context())
 	if err != nil {
 		return nil, c.unreachable(err)
@@ -179,8 +189,8 @@ func (c *Client) do(req *http.Request) (io.ReadCloser, error) {
 		// Forget the secret that identifies a local caller, because a restarted node issues a new one.
 		c.greeting.Store(nil)
 	}
-	if errors.Is(err, errOtherToken) {
-		return nil, errOtherToken
+	if errors.Is(err, admin.ErrOtherToken) {
+		return nil, admin.ErrOtherToken
 	}
 	if err != nil {
 		return nil, c.unreachable(err)

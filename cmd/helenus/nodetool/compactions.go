@@ -93,18 +93,21 @@ func estimateCompression(ctx context.Context, c *call) error {
 	}
 	return show(ctx, c, admin.EstimateCompressionVerb, admin.TableArguments{Keyspace: c.params[0], Table: c.params[1]}, func(r admin.CompressionEstimate) {
 		if len(r.Compressors) == 0 {
-			c.printf("%s.%s has no SSTables on this node. Run nodetool flush first.\n", c.params[0], c.params[1])
+			c.printf("%s.%s has no SSTables on this node.\n", c.params[0], c.params[1])
 			return
 		}
-		c.printf("%-18s%12s%8s%18s\n", "Compressor", "Data size", "Of now", "Decoding 16 KiB")
+		c.printf("%-18s%12s%8s%18s\n", "Compressor", "On disk", "Of now", "Decoding 16 KiB")
 		line := func(name string, bytes int64) {
-			c.printf("%-18s%12s%7.0f%%", name, size(bytes), 100*float64(bytes)/float64(max(r.Stored, 1)))
+			c.printf("%-18s%12s%7.0f%%", name, size(bytes+r.Other), 100*float64(bytes+r.Other)/float64(max(r.Stored+r.Other, 1)))
 		}
 		line("(as it is now)", r.Stored)
 		for _, e := range r.Compressors {
 			c.printf("\n")
 			line(e.Class, e.Bytes)
 			c.printf("%15.1f us", e.DecodeMicros)
+			if e.Class == r.Class {
+				c.printf("  (in use)")
+			}
 		}
 		c.printf("\n")
 	})

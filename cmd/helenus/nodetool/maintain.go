@@ -25,6 +25,7 @@ var maintenanceVerbs = map[string]verb{
 	admin.DataPathsVerb.Name:        {summary: "Print the folders of tables", params: "[<keyspace.table>...]", run: dataPaths},
 	admin.RangeKeySampleVerb.Name:   {summary: "Print the tokens of sampled keys in the node's primary ranges", run: keySample},
 	admin.ViewBuildStatusVerb.Name:  {summary: "Show the progress of a materialized view's build", params: "<keyspace> <view> | <keyspace.view>", run: viewBuildStatus},
+	admin.CheckViewsVerb.Name:       {summary: "Compare materialized views with their tables, and rebuild those that differ", params: keyspaceTables, run: checkViews},
 	admin.RebuildIndexVerb.Name:     {summary: "Build secondary indexes of a table again", params: "<keyspace> <table> <index>...", run: rebuildIndex},
 	admin.StopDaemonVerb.Name:       {summary: "Stop the node", run: stopDaemon},
 	admin.EncryptionStatusVerb.Name: {summary: "Count the files of each key, and say which keys are still needed", run: encryptionStatus},

@@ -85,6 +85,9 @@ var globals = []option{
 	{names: []string{"--ssl"}, help: "Refuse a node without TLS"},
 	{names: []string{"--tls-ca"}, value: "file", help: "Use TLS, and trust the certificates in this PEM file"},
 	{names: []string{"--tls-any-host"}, help: "With --tls-ca, accept a certificate of that authority which does not name the host"},
+	{names: []string{"--all-nodes"}, help: "Run the command on all nodes of the cluster, and heavy work on one rack at a time"},
+	{names: []string{"--nodes"}, value: "nodes", help: "Like --all-nodes, for these addresses or host ids, separated by commas"},
+	{names: []string{"--skip-down"}, help: "With --all-nodes or --nodes, leave out the nodes that are down or run an earlier version"},
 }
 
 // format is the option -F, which every verb accepts.
@@ -167,6 +170,12 @@ func run(ctx context.Context, args []string, out, errs io.Writer) error {
 	}
 	if slices.Contains(waitingVerbs, rest[0]) {
 		defer tellWaits(ctx, c.client, errs)()
+	}
+	if global.has("--all-nodes") || global.has("--nodes") {
+		return runOnNodes(ctx, c, rest[0], global)
+	}
+	if global.has("--skip-down") {
+		return wrongUse("--skip-down needs --all-nodes or --nodes")
 	}
 	return v.run(ctx, c)
 }
@@ -261,7 +270,7 @@ func help(names []string, out io.Writer) error {
 			"        [(-pwf <passwordFilePath> | --password-file <passwordFilePath>)]\n"+
 			"        [(-u <username> | --username <username>)] [(-p <port> | --port <port>)]\n"+
 			"        [(-h <host> | --host <host>)] [(-pw <password> | --password <password>)]\n"+
-			"        <command> [<args>]\n\nThe commands are:\n")
+			"        [(--all-nodes | --nodes <nodes>) [--skip-down]] <command> [<args>]\n\nThe commands are:\n")
 		for _, name := range slices.Sorted(maps.Keys(verbs)) {
 			fmt.Fprintf(out, "    %-26s %s\n", name, verbs[name].summary)
 		}

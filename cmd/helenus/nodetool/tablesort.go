@@ -16,6 +16,8 @@ import (
 func sortKeys(t *admin.TableStats) map[string]any {
 	m := tableJSON(t)
 	delete(m, "sstables_in_each_level")
+	delete(m, "top_size_partitions")
+	delete(m, "top_tombstone_partitions")
 	m["full_name"], m["table_name"] = t.Keyspace+"."+t.Table, t.Table
 	m["reads"], m["writes"], m["read_latency"], m["write_latency"] = t.Reads, t.Writes, t.ReadLatency, t.WriteLatency
 	return m

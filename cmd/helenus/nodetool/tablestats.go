@@ -3,7 +3,6 @@ package nodetool
 import (
 	"context"
 	"math"
-	"strconv"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 )
@@ -17,6 +16,7 @@ func tableStats(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
+	c.addLargest(ctx, a, r.Tables)
 	if c.has("-s") || c.has("-t") {
 		return c.sortedStats(r.Tables)
 	}
@@ -97,7 +97,7 @@ func (c *call) tableStats(t *admin.TableStats, indent string) {
 		if c.has("-H") {
 			return size(n)
 		}
-		return strconv.FormatInt(n, 10)
+		return whole(n)
 	}
 	line := func(name, format string, args ...any) { c.printf(indent+name+": "+format+"\n", args...) }
 	kind := "Table"
@@ -161,6 +161,8 @@ func (c *call) tableStats(t *admin.TableStats, indent string) {
 	if c.has("-l") {
 		line("SSTables in correct location", "true")
 	}
+	c.printRanking(indent, "size", "Size", t.LargestAt, t.Largest.BySize, bytes)
+	c.printRanking(indent, "tombstone count", "Count", t.LargestAt, t.Largest.ByTombstones, whole)
 	c.printf("\n")
 }
 
@@ -201,7 +203,6 @@ func known(f float64) any {
 }
 
 func tableJSON(t *admin.TableStats) map[string]any {
-	text := func(n int64) string { return strconv.FormatInt(n, 10) }
 	levels := t.SSTablesPerLevel
 	if levels == nil {
 		levels = []int64{}
@@ -209,18 +210,18 @@ func tableJSON(t *admin.TableStats) map[string]any {
 	return map[string]any{
 		"sstable_count": t.SSTables, "old_sstable_count": t.OldSSTables, "max_sstable_size": t.MaxSSTable,
 		"sstables_in_each_level": levels,
-		"space_used_live":        text(t.SpaceLive), "space_used_total": text(t.SpaceTotal), "space_used_by_snapshots_total": text(t.SpaceSnapshots),
-		"off_heap_memory_used_total": text(t.OffHeap), "sstable_compression_ratio": t.CompressionRatio,
-		"number_of_partitions_estimate": t.Partitions, "memtable_cell_count": t.MemtableCells, "memtable_data_size": text(t.MemtableSize),
-		"memtable_off_heap_memory_used": text(t.MemtableOffHeap), "memtable_switch_count": t.MemtableSwitches,
+		"space_used_live":        whole(t.SpaceLive), "space_used_total": whole(t.SpaceTotal), "space_used_by_snapshots_total": whole(t.SpaceSnapshots),
+		"off_heap_memory_used_total": whole(t.OffHeap), "sstable_compression_ratio": t.CompressionRatio,
+		"number_of_partitions_estimate": t.Partitions, "memtable_cell_count": t.MemtableCells, "memtable_data_size": whole(t.MemtableSize),
+		"memtable_off_heap_memory_used": whole(t.MemtableOffHeap), "memtable_switch_count": t.MemtableSwitches,
 		"speculative_retries": t.SpeculativeRetries, "local_read_count": t.Reads, "local_read_latency_ms": decimals(latency(t.ReadLatency), 3),
 		"local_write_count": t.Writes, "local_write_latency_ms": decimals(latency(t.WriteLatency), 3), "local_read_write_ratio": decimals(ratio(t), 5),
 		"pending_flushes": t.PendingFlushes, "percent_repaired": math.Round(t.PercentRepaired*100) / 100,
 		"bytes_repaired": t.BytesRepaired, "bytes_unrepaired": t.BytesUnrepaired, "bytes_pending_repair": t.BytesPendingRepair,
 		"bloom_filter_false_positives": t.FilterFalse, "bloom_filter_false_ratio": decimals(t.FilterFalseRatio, 5),
-		"bloom_filter_space_used": text(t.FilterSpace), "bloom_filter_off_heap_memory_used": text(t.FilterOffHeap),
-		"index_summary_off_heap_memory_used":        text(t.SummaryOffHeap),
-		"compression_metadata_off_heap_memory_used": text(t.CompressionOffHeap),
+		"bloom_filter_space_used": whole(t.FilterSpace), "bloom_filter_off_heap_memory_used": whole(t.FilterOffHeap),
+		"index_summary_off_heap_memory_used":        whole(t.SummaryOffHeap),
+		"compression_metadata_off_heap_memory_used": whole(t.CompressionOffHeap),
 		"compacted_partition_minimum_bytes":         t.PartitionMin, "compacted_partition_maximum_bytes": t.PartitionMax,
 		"compacted_partition_mean_bytes":                 t.PartitionMean,
 		"average_live_cells_per_slice_last_five_minutes": known(latency(t.LiveMean)),
@@ -228,5 +229,7 @@ func tableJSON(t *admin.TableStats) map[string]any {
 		"average_tombstones_per_slice_last_five_minutes": known(latency(t.TombstoneMean)),
 		"maximum_tombstones_per_slice_last_five_minutes": t.TombstoneMax,
 		"droppable_tombstone_ratio":                      decimals(t.DroppableTombstones, 5),
+		"top_size_partitions":                            rankingJSON(t.Largest.BySize, `"%d"`),
+		"top_tombstone_partitions":                       rankingJSON(t.Largest.ByTombstones, "%d"),
 	}
 }

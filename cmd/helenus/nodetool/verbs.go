@@ -383,7 +383,7 @@ func snapshot(ctx context.Context, c *call) error {
 	if list := c.value("-kt"); list != "" {
 		a.List = strings.Split(list, ",")
 	}
-	a.Tag = cmp.Or(a.Tag, strconv.FormatInt(time.Now().UnixMilli(), 10))
+	a.Tag = cmp.Or(a.Tag, defaultTag())
 	options := fmt.Sprintf("{skipFlush=%t", a.SkipFlush)
 	if ttl := c.value("--ttl"); ttl != "" {
 		d, err := period(ttl)

@@ -1,4 +1,5 @@
-// Package guardtest checks that whole nodes stay as protected as their operator has asked, whichever settings a start lacks.
+// Package guardtest checks that whole nodes stay as protected as their operator has asked, whichever settings a start lacks, and that
+// the advice of nodetool checkup makes them safe. Its operator also replaces and restores nodes that have views.
 package guardtest
 
 import (
@@ -181,7 +182,8 @@ func (m *machine) tool(args ...string) string {
 }
 
 // loseDisk takes a snapshot, stops the node, and gives it a new disk with only the snapshot's SSTables, as backup tools restore them.
-func (m *machine) loseDisk() {
+// It leaves out the given keyspaces.
+func (m *machine) loseDisk(without ...string) {
 	m.tool("snapshot", "-t", "saved")
 	m.stop()
 	old := m.disk
@@ -194,7 +196,7 @@ func (m *machine) loseDisk() {
 		for _, table := range list(path.Join("data", keyspace)) {
 			dir := path.Join("data", keyspace, table)
 			for _, name := range list(dir + "/snapshots/saved") {
-				if strings.Contains(name, "-big-") {
+				if strings.Contains(name, "-big-") && !slices.Contains(without, keyspace) {
 					content, err := vfs.ReadFile(old, dir+"/snapshots/saved/"+name, 1<<30)
 					must(m.t, err)
 					must(m.t, m.disk.MkdirAll(dir))

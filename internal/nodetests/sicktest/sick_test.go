@@ -212,12 +212,21 @@ func TestNoStaleSchema(t *testing.T) {
 			w := openWard(t, 1, 1, 2, "")
 			w.inflict(f, w.sick)
 			w.load(refusalTime, []kind{kindNamed("lwt")})
+			// A sick node closes the connections on which it has refused requests, so an idle one may be gone.
+			ask := func(text string) (err error) {
+				for range len(w.idle[w.sick]) + 1 {
+					if err = w.send(w.sick, kind{level: cql.One}, text); err == nil || errors.As(err, new(*cql.Error)) {
+						break
+					}
+				}
+				return err
+			}
 			for _, step := range [][2]string{
 				{"CREATE TABLE k.fresh (k int PRIMARY KEY)", "SELECT * FROM k.fresh"}, {"DROP TABLE k.altered", "INSERT INTO k.altered (k) VALUES (1)"},
 			} {
-				w.must(w.send(w.sick, kind{level: cql.One}, "SELECT * FROM k.hot WHERE k = 1"))
+				w.must(ask("SELECT * FROM k.hot WHERE k = 1"))
 				w.must(w.send(0, kind{}, step[0]))
-				if err := w.send(w.sick, kind{level: cql.One}, step[1]); !hasCode(err, cql.CodeBootstrapping) {
+				if err := ask(step[1]); !hasCode(err, cql.CodeBootstrapping) {
 					t.Errorf("%s: after %s, the sick node answers: %v", f.name, step[0], err)
 				}
 			}

@@ -158,6 +158,7 @@ var works = []work{
 		rule: linear, once: true, covers: "viewbuilder.go",
 	},
 	{statement: "UPDATE k.t SET a = 100000# WHERE k = # AND c = 0"},
+	{command: "checkviews k v", rule: linear, covers: "session.go Run"},
 	{statement: "ALTER MATERIALIZED VIEW k.v WITH comment = 'run #'", rule: listing},
 	{statement: "DROP MATERIALIZED VIEW k.v", rule: linear, once: true},
 
@@ -231,6 +232,7 @@ var unmeasured = map[string]string{
 	"Relevel":                              "only the offline tools do it",
 	"publishChanges archiver.Run start.go": "they follow the commit log",
 	"health.go":                            "it follows the number of nodes",
+	"ViewBuild":                            "it runs only for a view that differs, and is made of a repair and of the build of a view",
 	"viewsteps.go":                         "it repeats one write; BenchmarkViewGrowth in storage measures that",
 	"ExpireRestores":                       "it lists one folder of each table, and the files that restores have left there",
 	"saver.Run":                            "it follows the size of the caches",

@@ -14,8 +14,11 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cmd/helenus/backup"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/crypt"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -87,6 +90,7 @@ var operations = []*operation{
 	{name: "drop-index-of-empty-table", prepare: (*actor).deleteAll, prepared: (*content).empty, run: (*actor).dropIndex, causes: noIndex},
 	{name: "recreate-index", run: statements("DROP INDEX IF EXISTS ks.by_g", "CREATE INDEX by_g ON ks.t (x)"), causes: noIndex + "|" + twice},
 	{name: "create-view", long: true, run: func(a *actor) error { return a.buildView("", "w") }, check: creates("w"), causes: hasView},
+	{name: "rebuild-view", verbs: "checkviews", long: true, prepare: addWrongView, run: (*actor).checkViews, causes: hasView + "|" + displaced},
 	{name: "drop-view", prepare: addView, run: statements("DROP MATERIALIZED VIEW ks.early"), causes: hasView},
 	{name: "alter-table", run: statements("ALTER TABLE ks.t ADD y int", "ALTER TABLE ks.t WITH compaction = {'class': 'LeveledCompactionStrategy'}")},
 	{name: "drop-table", long: true, run: statements("DROP TABLE ks.t"), effect: (*content).drop, causes: noTable},
@@ -144,6 +148,30 @@ func replicate(copies int) func(*actor) error {
 }
 
 func addView(a *actor) error { return a.buildView("IF NOT EXISTS", "early") }
+
+// addWrongView adds a view with a row that its table lacks.
+func addWrongView(a *actor) error {
+	if err := addView(a); err != nil {
+		return err
+	}
+	n, key := a.first.run.Node, []byte{0, 0, 0, 99}
+	var b request.Builder
+	b.Reset(n.Schema().Table("ks", "early"), key, n.Partitioner().Token(key))
+	b.Row([][]byte{key})
+	b.Liveness(row.Liveness{Timestamp: 1 << 60, Expiry: row.NoLocal})
+	return n.Proxy.Write(context.Background(), []request.Mutation{b.Mutation()}, cql.WriteSimple, cql.All)
+}
+
+// checkViews checks the views, and tries again after another operation has been in the way, as the schedule does.
+func (a *actor) checkViews() error {
+	return harness.Poll(func() error {
+		out, err := a.first.nodetool("checkviews")
+		if err != nil && strings.Contains(out+err.Error(), "differs from its table again") {
+			a.t.Error("the rebuild has left a difference")
+		}
+		return err
+	})
+}
 
 // buildView creates a view, and waits until it is built or gone.
 func (a *actor) buildView(condition, name string) error {

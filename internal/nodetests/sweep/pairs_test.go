@@ -195,8 +195,12 @@ func TestPairs(t *testing.T) {
 	}
 }
 
-// meets reports whether another operation can run beside a long one. On a ring, refresh rightly removes a part of its rows.
+// meets reports whether another operation can run beside a long one. On a ring, refresh rightly removes a part of its rows. A
+// drained node rightly leaves a wrong view as it is.
 func (o *operation) meets(other *operation) bool {
+	if (o.drains || other.drains) && (o.name == "rebuild-view" || other.name == "rebuild-view") {
+		return false
+	}
 	return other.on == o.on || other.on == alone && other.name != "refresh"
 }
 
@@ -305,7 +309,7 @@ func (p *play) judge(a, b *attempt) {
 // spared says why verbs that change something are no operation of the sweep.
 var spared = map[string]string{
 	"they only read": "layout checkup feeds encryptionstatus checktables estimatecompression rangekeysample getsstables migrationstatus clientstats getauditlog getfullquerylog listcidrgroups " +
-		"getcidrgroupsofip cidrfilteringstats getauthcacheconfig profile profileload listsampling stopsampling",
+		"getcidrgroupsofip cidrfilteringstats getauthcacheconfig profile profileload largestpartitions listsampling stopsampling",
 	"they change a setting or a cache, and no table": "setcompactionthroughput enableautocompaction disableautocompaction setconcurrentcompactors " +
 		"setcompactionthreshold setstreamthroughput settimeout setlogginglevel setsetting setguardrailsconfig settraceprobability acceptclock " +
 		"invalidatekeycache invalidaterowcache enableauditlog disableauditlog enablefullquerylog disablefullquerylog resetfullquerylog " +

@@ -50,17 +50,6 @@ func namedVolumes() (list []string) {
 	return list
 }
 
-// Strangers returns the places for data that hold no database, such as the folders of other programs. Before HandOver it looks as root.
-func (k Kind) Strangers() (list []string, err error) {
-	if k != "" {
-		err = AsRoot(func() error {
-			list = volume.Strangers(namedVolumes())
-			return nil
-		})
-	}
-	return list, err
-}
-
 // chooseData decides between the data folder of cassandra.yaml and that of CASSANDRA_DATA_DIR. The first case that applies wins.
 func (v *Variables) chooseData() {
 	if !v.traits.ObeysBitnami {

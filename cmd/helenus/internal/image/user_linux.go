@@ -89,6 +89,19 @@ func AsRoot(f func() error) error {
 	return errors.Join(f(), syscall.Setresuid(uid, uid, 0))
 }
 
+// Strangers returns the places for data in which root sees no database, such as the closed folders of other programs. It returns nil after
+// HandOver, and unless the entry point was started as root.
+func (k Kind) Strangers() (list []string, err error) {
+	if k == "" || !keepsRoot() {
+		return nil, nil
+	}
+	err = AsRoot(func() error {
+		list = volume.Strangers(namedVolumes())
+		return nil
+	})
+	return list, err
+}
+
 // HandOver gives the volumes to the node's user, and gives up root for good. If an owner has to change, it first calls accept as root, so
 // that a start which is refused leaves the volumes to their user. It does nothing unless the entry point was started as root.
 func (k Kind) HandOver(accept func() error, log *slog.Logger) error {

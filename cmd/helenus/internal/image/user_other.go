@@ -11,5 +11,8 @@ func becomeUser(string, []string, *slog.Logger) error { return nil }
 // AsRoot calls f.
 func AsRoot(f func() error) error { return f() }
 
+// Strangers returns nil.
+func (Kind) Strangers() ([]string, error) { return nil, nil }
+
 // HandOver does nothing.
 func (Kind) HandOver(func() error, *slog.Logger) error { return nil }

@@ -1,0 +1,15 @@
+package checkup
+
+import (
+	"fmt"
+	"strings"
+)
+
+// onNewMachine ends the advice to run the result of startCommand.
+const onNewMachine = "with an empty data folder, its own addresses and the settings of the others."
+
+// startCommand returns the command that starts a new member of the cluster.
+func (c *Cluster) startCommand(dc, rack string) string {
+	seeds := addresses(c.answered())
+	return fmt.Sprintf("helenus start --seeds %s --dc %s --rack %s", shellWord(strings.Join(seeds[:min(len(seeds), enough)], ",")), shellWord(dc), shellWord(rack))
+}

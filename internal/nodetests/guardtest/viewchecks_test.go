@@ -1,0 +1,55 @@
+package guardtest
+
+import (
+	"path"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cmd/helenus/backup"
+	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/harness/site"
+)
+
+// TestViewIsCheckedAfterRowsCameFromOutside looks at the checkup long before the first regular check of a view.
+func TestViewIsCheckedAfterRowsCameFromOutside(t *testing.T) {
+	harness.Tier3(t)
+	for name, event := range map[string]func(*operator){
+		"nothing": nil,
+		"a replacement": func(o *operator) {
+			o.startNode(map[string]string{"--dc": "east", "--rack": "c", "--replace-address": o.loseLast().host})
+		},
+		"a restored snapshot": func(o *operator) {
+			o.machines[2].loseDisk()
+			o.startAgain(o.machines[2])
+		},
+		"an import": func(o *operator) {
+			m := o.machines[0]
+			m.tool("snapshot", "-t", "saved", "k")
+			tables, err := m.disk.List("data/k")
+			must(o.T, err)
+			m.tool("import", "--copy-data", "k", "t", path.Join("data/k", tables[0], "snapshots/saved"))
+		},
+		"a restored backup": func(o *operator) {
+			store, saved := o.backUp()
+			must(o.T, backup.Restore(harness.Context(o.T), o.connect(), store, saved, backup.RestoreOptions{Merge: true, Jobs: 1, Report: quiet()}))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			harness.Bubble(t, func(t *testing.T) {
+				o := newOperator(t, "a b c", "{'class': 'NetworkTopologyStrategy', 'east': 3}", "materialized_views_enabled", "true")
+				o.run(createView)
+				time.Sleep(10 * time.Second)
+				if event != nil {
+					event(o)
+				}
+				time.Sleep(2 * time.Minute)
+				out, _ := site.ToolAt(harness.Context(t), o.machines[0].host+":7199", "checkup") // its text decides
+				if strings.Contains(out, "k.v last agreed") != (event != nil) {
+					t.Error(out)
+				}
+			})
+		})
+	}
+}
