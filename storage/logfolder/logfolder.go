@@ -156,7 +156,7 @@ func (p *pair) refuseMissing() error {
 	if p.place.found() {
 		was = "It was in " + p.place.value.Dir
 	} else if p.linked != "" && p.outlivesCopy(p.linked) {
-		was = "The folder is a copy, and " + p.linked + " is the log of its original. " + replayAdvice
+		was = "The folder seems to be a copy, and " + p.linked + " the log of its original. " + replayAdvice
 	} else if p.linked != "" {
 		was = "It was in " + p.linked + ", which is missing or empty, or to which another data folder links too"
 	}

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/smallfile"
@@ -100,9 +101,7 @@ func (d disk) touch(name string) { d.must(vfs.WriteFile(d.fs, d.path(name), nil)
 
 // link leaves a killed node as an image of version 0.4.0 does.
 func (d disk) link() {
-	if runtime.GOOS == "windows" {
-		d.Skip("the images run on Linux, and Windows restricts symbolic links")
-	}
+	harness.Need(d, harness.Unix, runtime.GOOS != "windows") // the images run on Linux, and Windows restricts symbolic links
 	d.run("data", Name, true)
 	d.run("data", Name, true)
 	d.touch("data/founded-in-small.mark")

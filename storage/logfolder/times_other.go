@@ -1,0 +1,5 @@
+//go:build !linux
+
+package logfolder
+
+func timesOf(string) fileTimes { return fileTimes{} }
