@@ -82,7 +82,7 @@ func (n *numbered) name(i int) string { return strings.Replace(n.pattern, "%d", 
 
 // client returns a client for the admin port of pod i.
 func (n *numbered) client(i int) (*nodetool.Client, error) {
-	var a nodetool.Access
+	a := nodetool.Access{PlainToken: true} // the chart runs this command before it upgrades the pods
 	err := a.ReadFiles(n.tokenFile, "")
 	return nodetool.NewClient(n.address(i), a), err
 }

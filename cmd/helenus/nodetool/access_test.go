@@ -1,6 +1,13 @@
 package nodetool
 
-import "testing"
+import (
+	"context"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/helenusdb/helenus/internal/dialer"
+)
 
 func TestOwnTokenFile(t *testing.T) {
 	t.Setenv("HELENUS_ADMIN_TOKEN_FILE", "token")
@@ -11,5 +18,27 @@ func TestOwnTokenFile(t *testing.T) {
 	}
 	if got := (&Access{User: "ann"}).OwnTokenFile("localhost"); got != "" {
 		t.Errorf("a user gets %q", got)
+	}
+}
+
+func TestTokenStaysOffPlainConnections(t *testing.T) {
+	for _, v := range []struct {
+		address string
+		access  Access
+		sent    bool
+	}{
+		{"db:7199", Access{Password: "secret"}, false},
+		{"db:7199", Access{Password: "secret", User: "nodetool"}, true},
+		{"db:7199", Access{Password: "secret", PlainToken: true}, true},
+		{"127.0.0.1:7199", Access{Password: "secret"}, true},
+	} {
+		n := newNode(t, nil)
+		ctx := dialer.With(t.Context(), func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, network, n.server.Listener.Addr().String())
+		})
+		err := NewClient(v.address, v.access).Call(ctx, "flush", nil, nil)
+		if sent := strings.Contains(strings.Join(n.asked, " "), "secret"); sent != v.sent || sent != (err == nil) {
+			t.Errorf("%s, %+v: sent %t, %v", v.address, v.access, sent, err)
+		}
 	}
 }

@@ -28,6 +28,10 @@ const maxAnswer = 256 << 20
 // These limit the opening of a connection, and its handshake.
 const dialTime, handshakeTime = 5 * time.Second, 30 * time.Second
 
+// errPlainToken keeps the token from somebody who poses as a node of version 0.4.0.
+var errPlainToken = errors.New("the endpoint does not encrypt, so the token was not sent. If the node runs Helenus 0.4.0 or earlier, " +
+	"call it from its own machine, or send the token in clear as the password of a login, with -u nodetool")
+
 // Client calls one admin endpoint.
 type Client struct {
 	address string
@@ -163,6 +167,9 @@ func (c *Client) greet(ctx context.Context) (*greeting, error) {
 	case upgrade == admin.UpgradeTokenTLS && c.access.Password != "" && !c.access.TLS:
 		g.scheme, g.client = "https", c.byToken
 	}
+	if g.scheme == "http" && c.access.guardsToken(c.address) {
+		return nil, errors.Join(errPlainToken, resp.Body.Close())
+	}
 	g.pass = admin.FetchPass(resp.Header.Get(admin.DeskHeader), endpoint)
 	c.greeting.Store(g)
 	return g, resp.Body.Close()
@@ -175,6 +182,9 @@ func (c *Client) do(req *http.Request) (io.ReadCloser, error) {
 		return c.relay.do(req)
 	}
 	g, err := c.greet(req.Context())
+	if errors.Is(err, errPlainToken) {
+		return nil, fmt.Errorf("%s: %w", c.address, err)
+	}
 	if err != nil {
 		return nil, c.unreachable(err)
 	}
