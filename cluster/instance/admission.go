@@ -7,12 +7,17 @@ import (
 	"log/slog"
 	"net/netip"
 	"sync/atomic"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
+
+// A node that does not know whether its cluster has logins asks again after askAgain, and says so after remindAgain.
+const askAgain, remindAgain = 2 * time.Second, 30 * time.Second
 
 // admission keeps a new node from being less protected than its cluster, and a new cluster from beginning with a flaw that is hard to
 // correct later. It implements metadata.Admission.
@@ -22,15 +27,11 @@ type admission struct {
 	node    *node.Options
 	// logins holds cfg.LoginSettings for the goroutine that answers other nodes.
 	logins atomic.Pointer[map[string]string]
-	// untold says that the node is new or restored, and that neither a member nor the snapshot has told which logins it should have.
-	untold bool
-	// restored says that the node's files come from a snapshot.
-	restored bool
 }
 
 func newAdmission(cfg *config.Config, f *Options, o *node.Options) *admission {
 	a := &admission{cfg: cfg, options: f, node: o}
-	a.logins.Store(new(cfg.LoginSettings()))
+	a.announce(nil)
 	return a
 }
 
@@ -53,28 +54,25 @@ func (a *admission) Found() error {
 }
 
 // Join implements metadata.Admission.
-func (a *admission) Join(members []map[string]string) error {
-	a.untold = len(members) == 0
-	return a.inherit(members)
-}
+func (a *admission) Join(members []map[string]string) error { return a.inherit(members) }
 
 // Restore implements metadata.Admission.
 func (a *admission) Restore(saved map[string]string) error {
-	a.restored = true
-	if a.untold = saved == nil; a.untold {
-		return nil
+	if saved == nil {
+		return a.inherit(nil)
 	}
 	return a.inherit([]map[string]string{saved})
 }
 
-// inherit takes over the logins of the members. It records them at once, because a node that is killed after it has registered does not
-// join again.
+// inherit takes over the logins of the members, or notes that none has told them. It records that at once, because a node that is killed
+// afterwards neither joins nor is restored again.
 func (a *admission) inherit(members []map[string]string) error {
 	lines, err := a.cfg.InheritLogins(members)
 	if err != nil {
 		return ConfigError{err}
 	}
-	if a.announce(lines); len(lines) == 0 {
+	a.cfg.Protections.Untold = len(members) == 0 && a.cfg.LoginsUnnamed()
+	if a.announce(lines); len(lines) == 0 && !a.cfg.Protections.Untold {
 		return nil
 	}
 	return a.cfg.RememberProtections(a.node.FS, a.node.Dir)
@@ -83,30 +81,55 @@ func (a *admission) inherit(members []map[string]string) error {
 // announce logs the lines about protections that were turned on, and tells new nodes of them from now on.
 func (a *admission) announce(lines []string) {
 	logKept(a.node.Log, lines)
-	a.logins.Store(new(a.cfg.LoginSettings()))
+	logins := a.cfg.LoginSettings()
+	if a.cfg.Protections.Untold && a.cfg.LoginsUnnamed() {
+		logins = nil
+	}
+	a.logins.Store(&logins)
 }
 
-// finish settles the logins of a node that has opened, before it serves clients.
-func (a *admission) finish(ctx context.Context, n *node.Node) error {
-	if !a.cfg.LoginsUnnamed() {
+// finish settles the logins of a node that has opened, before it serves clients. It calls beforeWait if that takes other nodes.
+func (a *admission) finish(ctx context.Context, n *node.Node, beforeWait func() error) error {
+	if a.cfg.LoginsUnnamed() {
+		// The node has accepted its folder, so an unreadable record now has no other explanation.
+		lines, err := a.cfg.KeepProtections(a.node.FS, a.node.Dir)
+		if err != nil {
+			return ConfigError{err}
+		}
+		a.announce(lines)
+	}
+	if !a.cfg.Protections.Untold || !a.cfg.LoginsUnnamed() {
+		a.cfg.Protections.Untold = false
 		return nil
 	}
-	// The node has accepted its folder, so an unreadable record now has no other explanation.
-	lines, err := a.cfg.KeepProtections(a.node.FS, a.node.Dir)
-	if err != nil {
-		return ConfigError{err}
+	var reminded time.Time
+	for {
+		members, err := askForLogins(ctx, n)
+		if err == nil {
+			return a.inherit(members)
+		}
+		if errors.Is(err, access.ErrPastUnknown) {
+			return ConfigError{fmt.Errorf("%w. Give the node the authenticator and the authorizers that its cluster had", err)}
+		}
+		if time.Since(reminded) >= remindAgain {
+			reminded = time.Now()
+			a.node.Log.Warn("The node serves no clients until it knows whether its cluster has logins. Start the nodes that hold the roles, "+
+				"or give HELENUS_AUTHENTICATOR=PasswordAuthenticator or AllowAllAuthenticator", slog.Any("reason", err))
+		}
+		if err := errors.Join(beforeWait(), backoff.Sleep(ctx, askAgain)); err != nil {
+			return err
+		}
 	}
-	if a.announce(lines); !a.untold {
-		return nil
-	}
+}
+
+// askForLogins returns the settings of the members that serve clients, or else those that the stored roles show.
+func askForLogins(ctx context.Context, n *node.Node) ([]map[string]string, error) {
 	// Members of version 0.4.0 tell their settings only to another member.
-	members := n.Inspector.SettingsOfOthers(ctx)
-	if len(members) == 0 && a.restored {
-		// The roles cannot be read while their replicas are down. A ring that has no logins must then start all the same.
-		past, _ := access.New(access.Options{Backend: n.Backend(), Partitioner: n.Partitioner()}).PastSettings(ctx)
-		members = append(members, past)
+	if members := n.Inspector.SettingsOfOthers(ctx); len(members) > 0 {
+		return members, nil
 	}
-	return a.inherit(members)
+	past, err := access.New(access.Options{Backend: n.Backend(), Partitioner: n.Partitioner()}).PastSettings(ctx)
+	return []map[string]string{past}, err
 }
 
 // protect turns on the protections of the last start that the settings lack. It then checks the settings for logins.

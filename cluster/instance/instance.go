@@ -278,7 +278,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		}
 		return err
 	}
-	if err := admission.finish(ctx, r.Node); err != nil {
+	if err := admission.finish(ctx, r.Node, r.listenEarly); err != nil {
 		return err
 	}
 	warnIfOpen(cfg, o)
@@ -338,6 +338,14 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	}
 	// The node joins the ring only after the admin endpoint has started, so that nodetool can show the progress.
 	return r.Node.Members.EnterRing(ctx)
+}
+
+// listenEarly opens the client port before the node can serve, unless the settings keep that port closed.
+func (r *Instance) listenEarly() error {
+	if r.nativeDisabled {
+		return nil
+	}
+	return r.native.listenEarly()
 }
 
 // EnsureLogins creates the first role if the cluster has none. It returns false while the nodes that hold the roles do not answer.

@@ -52,10 +52,12 @@ type nativeTransport struct {
 	log        *slog.Logger
 	failed     chan error // receives the error of an unexpected stop
 
-	mu longlock.Mutex // held while the CQL server is turned on or off; guards the next three fields
+	mu longlock.Mutex // held while the CQL server is turned on or off; guards the next four fields
 	// reserved keeps the client port between Launch and the first call of Start, and is nil afterwards.
 	reserved *socket.Reservation
-	serving  sync.WaitGroup
+	// early is the result of listenEarly until the first call of Start.
+	early   net.Listener
+	serving sync.WaitGroup
 	// This listener accepts the console's in-memory connections to the running server. It is nil until the console first connects.
 	pipes  *faultnet.Pipes
 	server atomic.Pointer[server.Server] // nil while the CQL server is off
@@ -101,7 +103,19 @@ func (t *nativeTransport) Start() error {
 	return nil
 }
 
+// listenEarly opens the client port, where connections then wait until Start. Medusa starts no further node until the seeds' ports are open.
+func (t *nativeTransport) listenEarly() (err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.early, err = t.listenLocked()
+	return err
+}
+
 func (t *nativeTransport) listenLocked() (net.Listener, error) {
+	if l := t.early; l != nil {
+		t.early = nil
+		return l, nil
+	}
 	if r := t.reserved; r != nil {
 		t.reserved = nil
 		return r.Listen()
@@ -179,6 +193,10 @@ func (t *nativeTransport) close() {
 	if t.reserved != nil {
 		t.reserved.Close()
 		t.reserved = nil
+	}
+	if t.early != nil {
+		_ = t.early.Close() // it has accepted nobody
+		t.early = nil
 	}
 }
 

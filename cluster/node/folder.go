@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -315,7 +314,7 @@ func (n *Node) takeFolder(ctx context.Context) error {
 		err = n.Encryption.Settle()
 	}
 	if err == nil && restored != nil && restored.replaces() && o.Admission != nil {
-		err = o.Admission.Restore(cmp.Or(restored.node, new(metadata.Saved)).Logins)
+		err = o.Admission.Restore(restored.logins)
 	}
 	if err == nil {
 		err = n.beginRestore(restored)

@@ -41,6 +41,8 @@ const replacedName = metadataName + ".replaced"
 type savedSchema struct {
 	Epoch   uint64   `json:"epoch"`
 	Changes [][]byte `json:"changes"`
+	// Logins is like that of metadata.Saved.
+	Logins map[string]string `json:"logins,omitzero"`
 }
 
 // nodeRestore is a snapshot of a whole node that an operator has put into a data folder.
@@ -55,6 +57,8 @@ type nodeRestore struct {
 	// This flag is true if the restore creates a new node in the folder. That happens when the operator has restored only the schema, and
 	// has removed the former node's identity from the folder.
 	anew bool
+	// logins are the saved settings for logins, or nil if the snapshot has none.
+	logins map[string]string
 }
 
 // findNodeRestore looks for a snapshot of a whole node in a data folder, and changes nothing. If there are several snapshots, it uses the
@@ -83,6 +87,7 @@ func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 		}
 	}
 	if r.node != nil {
+		r.logins = r.node.Logins
 		return r, nil
 	}
 	schemas, err := snapshot.ReadParcels(fsys, dir, localdata.SchemaCarrier(base))
@@ -97,6 +102,7 @@ func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 		}
 		if x.Epoch >= newest {
 			r.schema, newest, r.anew = b, x.Epoch, !exists(fsys, nodeDir)
+			r.logins = x.Logins
 		}
 	}
 	if r.schema == nil && !exists(fsys, smallfile.RestoreMark.Path(r.dir)) {
@@ -304,6 +310,9 @@ func (n *Node) snapshotParcel(t *schema.Table, at *archive.Position) ([]byte, er
 		return metadata.Save(n.opts.FS, path.Join(n.opts.Dir, metadataName), n.folder, n.self.ID, s, at, n.opts.Admission)
 	case localdata.SchemaCarrier(s.Schema).ID:
 		x := savedSchema{Epoch: s.Schema.Epoch}
+		if a := n.opts.Admission; a != nil {
+			x.Logins = a.Logins()
+		}
 		x.Changes = sliceutil.Append(x.Changes, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 		return json.Marshal(&x)
 	}

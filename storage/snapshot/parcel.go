@@ -13,6 +13,7 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/folder"
@@ -50,13 +51,13 @@ func parcelTable(t *schema.Table) *schema.Table {
 	return out
 }
 
-// writeParcel wraps the given bytes in an SSTable (a parcel), and writes it into a folder of the table t. The file name is derived from
+// WriteParcel wraps the given bytes in an SSTable (a parcel), and writes it into a folder of the table t. The file name is derived from
 // the bytes, because differential backups treat files of the same name and size as equal.
-func (sn *Keeper) writeParcel(dir string, t *schema.Table, content []byte) (sstable.Descriptor, error) {
+func WriteParcel(fsys vfs.FS, p token.Partitioner, dir string, t *schema.Table, content []byte) (sstable.Descriptor, error) {
 	t = parcelTable(t)
 	sum := sha256.Sum256(content)
 	var b request.Builder
-	b.Reset(t, sum[:], sn.Partitioner.Token(sum[:]))
+	b.Reset(t, sum[:], p.Token(sum[:]))
 	for at := 0; at < len(content); at += parcelPiece {
 		b.Row([][]byte{binary.BigEndian.AppendUint32(nil, uint32(at/parcelPiece))})
 		b.Cell(row.Cell{Column: t.Regular[0].ID, Value: content[at:min(at+parcelPiece, len(content))], Timestamp: 1, Local: row.NoLocal})
@@ -66,8 +67,8 @@ func (sn *Keeper) writeParcel(dir string, t *schema.Table, content []byte) (ssta
 	if err := mem.Apply(&m); err != nil {
 		return d, err
 	}
-	w, err := sstable.NewWriter(sn.Root.FS, dir, d, sstable.WriterOptions{
-		Table: t, Regular: t.Regular, Partitioner: sn.Partitioner.Class(), ExpectedKeys: 1, Encoding: table.EncodingOf(mem.Stats()),
+	w, err := sstable.NewWriter(fsys, dir, d, sstable.WriterOptions{
+		Table: t, Regular: t.Regular, Partitioner: p.Class(), ExpectedKeys: 1, Encoding: table.EncodingOf(mem.Stats()),
 	})
 	if err != nil {
 		return d, err

@@ -220,7 +220,7 @@ func (sn *Keeper) makeSnapshot(ctx context.Context, dir string, o Options, t *sc
 		content, err := o.Parcel(t)
 		if err == nil && content != nil {
 			var d sstable.Descriptor
-			d, err = sn.writeParcel(dir, t, content)
+			d, err = WriteParcel(sn.Root.FS, sn.Partitioner, dir, t, content)
 			m.Files = append(m.Files, d.File(sstable.CompData))
 		}
 		if err != nil {

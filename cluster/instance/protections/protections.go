@@ -25,6 +25,8 @@ type Given struct {
 	empty map[string]string
 	// File identifies the settings file. It is "" if there is none, or if it is the unchanged file of a container image.
 	File string
+	// Untold says that the node is new or restored, and has yet to find out whether its cluster has logins. The record keeps that.
+	Untold bool
 	// sources has the source that has won for each setting, and stock the settings for which the file has Cassandra's stock line.
 	sources map[string]Source
 	stock   map[string]bool

@@ -22,6 +22,9 @@ type Entry struct {
 	File string `json:"file,omitempty"`
 }
 
+// untoldEntry is the name under which a record keeps Given.Untold.
+const untoldEntry = "untold"
+
 // record is the content of smallfile.Protections. The file has one name a line, and then the entries as one line of JSON.
 type record struct {
 	// names lists the settings and options that an empty value must not turn off.
@@ -72,6 +75,9 @@ func (g *Given) Remember(fsys vfs.FS, dir string, lasting map[string]string) err
 		e.Value = value
 		now.entries[name] = e
 	}
+	if g.Untold {
+		now.entries[untoldEntry] = Entry{}
+	}
 	if before, err := load(fsys, dir); err == nil && slices.Equal(before.names, now.names) && maps.Equal(before.entries, now.entries) {
 		return nil
 	}
@@ -83,11 +89,15 @@ func (g *Given) Remember(fsys vfs.FS, dir string, lasting map[string]string) err
 }
 
 // Unrevoked returns the protections of the last start that the operator has not named since. The caller passes over those that are on.
+// It sets g.Untold if the last start has ended with it.
 func (g *Given) Unrevoked(fsys vfs.FS, dir string) (map[string]Entry, error) {
 	if dir == "" {
 		return nil, nil
 	}
 	r, err := load(fsys, dir)
+	if _, found := r.entries[untoldEntry]; found {
+		g.Untold = true
+	}
 	maps.DeleteFunc(r.entries, func(name string, e Entry) bool { return g.Names(name) || g.stock[name] && g.HasFileOf(e) })
 	return r.entries, err
 }

@@ -144,7 +144,7 @@ func (c *cluster) withSecret(s settings) settings {
 
 func (c *cluster) step() {
 	m, complete := c.members[c.r.IntN(len(c.members))], c.r.IntN(3) == 0
-	steps := []string{"restart", "kill", "upgrade", "restore", "turn off"}
+	steps := []string{"restart", "kill", "upgrade", "restore", "restore all from 0.4.0", "turn off"}
 	if len(c.members) < 4 {
 		steps = append(steps, "join", "join", "join")
 	}
@@ -176,6 +176,8 @@ func (c *cluster) step() {
 	case "restore":
 		m.loseDisk()
 		m.start(c.members[0], c.forNewDisk(complete))
+	case "restore all from 0.4.0":
+		c.restoreAll(complete)
 	case "turn off":
 		s = c.lacking()
 		s.variables["authenticator"] = "AllowAllAuthenticator"
@@ -189,6 +191,19 @@ func (c *cluster) step() {
 	if complete {
 		delete(c.opened, m)
 	}
+}
+
+// restoreAll puts snapshots of version 0.4.0 on new disks for all members.
+func (c *cluster) restoreAll(complete bool) {
+	for _, m := range c.members {
+		m.loseDisk()
+		m.ageSnapshot()
+	}
+	if c.has("cidr_authorizer") { // the roles do not tell its mode, so TestRestoredRestrictionsNeedSettings applies
+		complete = true
+	}
+	startTogether(c.members, c.forNewDisk(complete))
+	clear(c.opened)
 }
 
 // add starts a new node, beside the given one or in its place.

@@ -127,38 +127,6 @@ func TestKeptLoginsNeedARole(t *testing.T) {
 	})
 }
 
-// TestRestoredRolesBringLogins restores a snapshot that does not tell its settings, like one of version 0.4.0, and gives no settings.
-func TestRestoredRolesBringLogins(t *testing.T) {
-	const createAnn, createKeyspace = "CREATE ROLE ann WITH PASSWORD = 'ann' AND LOGIN = true",
-		"CREATE KEYSPACE IF NOT EXISTS k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
-	for name, v := range map[string]struct {
-		before           settings
-		statements       []string
-		open, restricted bool
-	}{
-		"only the default account": {variables("authenticator", "PasswordAuthenticator"), []string{ping}, true, false},
-		"logins":                   {variables("authenticator", "PasswordAuthenticator"), []string{createAnn}, false, false},
-		"permissions":              {variables("authenticator", "PasswordAuthenticator", "authorizer", "CassandraAuthorizer"), []string{createAnn, createKeyspace}, false, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			harness.Bubble(t, func(t *testing.T) {
-				m := newMachine(t, 1)
-				m.start(m, v.before).must("cassandra", v.statements...)
-				m.loseDisk("system")
-				for range 2 {
-					if open := m.start(m, settings{}).isOpen(); open != v.open {
-						t.Fatalf("open: %t", open)
-					}
-					if _, err := m.ask("ann", createKeyspace); !v.open && (err != nil) != v.restricted {
-						t.Fatalf("ann gets %v", err)
-					}
-					m.stop()
-				}
-			})
-		})
-	}
-}
-
 // onDisk makes a node count as one that keeps its data.
 func onDisk(_ *config.Config, o *instance.Options) { o.Memory = false }
 

@@ -1,0 +1,143 @@
+package guardtest
+
+import (
+	"encoding/json"
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin/system"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/snapshot"
+)
+
+const (
+	createAnn      = "CREATE ROLE ann WITH PASSWORD = 'ann' AND LOGIN = true"
+	createKeyspace = "CREATE KEYSPACE IF NOT EXISTS k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
+)
+
+// ageSnapshot takes the settings for logins out of the snapshot that loseDisk has left, because version 0.4.0 saved none.
+func (m *machine) ageSnapshot() {
+	base := schema.NewSnapshot(system.Keyspaces()...)
+	for _, carrier := range []*schema.Table{base.Table("system", "peers"), base.Table("system_schema", "keyspaces")} {
+		parcels, err := snapshot.ReadParcels(m.disk, "data", carrier)
+		must(m.t, errors.Join(err, snapshot.RemoveParcels(m.disk, "data", carrier)))
+		for _, parcel := range parcels {
+			var fields map[string]json.RawMessage
+			must(m.t, json.Unmarshal(parcel, &fields))
+			delete(fields, "logins")
+			parcel, err = json.Marshal(fields)
+			must(m.t, err)
+			_, err = snapshot.WriteParcel(m.disk, token.Murmur3{}, folder.Dir("data", carrier), carrier, parcel)
+			must(m.t, err)
+		}
+	}
+}
+
+// startTogether starts machines some seconds apart, without waiting for the earlier ones. The first is the seed.
+func startTogether(machines []*machine, s settings) {
+	errs := make([]error, len(machines))
+	var starts sync.WaitGroup
+	for i, m := range machines {
+		starts.Go(func() { errs[i] = m.try(machines[0], s) })
+		time.Sleep(5 * time.Second)
+	}
+	starts.Wait()
+	must(machines[0].t, errors.Join(errs...))
+}
+
+// TestRestoreKeepsLogins restores a snapshot without the table system.peers, and gives no settings.
+func TestRestoreKeepsLogins(t *testing.T) {
+	logins := variables("authenticator", "PasswordAuthenticator")
+	permissions := variables("authenticator", "PasswordAuthenticator", "authorizer", "CassandraAuthorizer")
+	for name, v := range map[string]struct {
+		before                settings
+		statements            []string
+		old, open, restricted bool
+	}{
+		"an authorizer without grants":    {permissions, []string{createAnn}, false, false, true},
+		"0.4.0, only the default account": {logins, []string{ping}, true, true, false},
+		"0.4.0, logins":                   {logins, []string{createAnn}, true, false, false},
+		"0.4.0, permissions":              {permissions, []string{createAnn, createKeyspace}, true, false, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			harness.Bubble(t, func(t *testing.T) {
+				m := newMachine(t, 1)
+				m.start(m, v.before).must("cassandra", v.statements...)
+				m.loseDisk("system")
+				if v.old {
+					m.ageSnapshot()
+				}
+				for range 2 {
+					if open := m.start(m, settings{}).isOpen(); open != v.open {
+						t.Fatalf("open: %t", open)
+					}
+					if _, err := m.ask("ann", createKeyspace); !v.open && (err != nil) != v.restricted {
+						t.Fatalf("ann gets %v", err)
+					}
+					m.stop()
+				}
+			})
+		})
+	}
+}
+
+func TestRestoredRestrictionsNeedSettings(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		before := variables("authenticator", "PasswordAuthenticator", "network_authorizer", "CassandraNetworkAuthorizer")
+		m := newMachine(t, 1)
+		m.start(m, before).must("cassandra", createAnn+" AND ACCESS TO DATACENTERS {'datacenter1'}")
+		m.loseDisk()
+		m.ageSnapshot()
+		for range 2 {
+			m.refuses(m, settings{}, "the authorizers that its cluster had")
+		}
+		m.start(m, before).must("ann", ping)
+	})
+}
+
+// TestRestoredRingAsksItsRoles restores snapshots of version 0.4.0 on a ring in which no node has all roles, and gives no settings.
+func TestRestoredRingAsksItsRoles(t *testing.T) {
+	harness.Tier2(t)
+	for name, before := range map[string]settings{"logins": variables("authenticator", "PasswordAuthenticator"), "no logins": {}} {
+		t.Run(name, func(t *testing.T) {
+			harness.Bubble(t, func(t *testing.T) {
+				hadLogins := len(before.variables) > 0
+				ring := []*machine{newMachine(t, 1), newMachine(t, 2), newMachine(t, 3)}
+				for _, m := range ring {
+					m.start(ring[0], before)
+				}
+				if hadLogins {
+					ring[0].must("cassandra", "ALTER KEYSPACE system_auth WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", createAnn)
+				}
+				for _, m := range ring {
+					m.loseDisk()
+					m.ageSnapshot()
+				}
+				// The second start no longer finds a snapshot.
+				for range 2 {
+					ring[0].refuses(ring[0], settings{}, "deadline exceeded")
+				}
+				if !strings.Contains(ring[0].log.String(), "HELENUS_AUTHENTICATOR") {
+					t.Error("the waiting node does not name the variable")
+				}
+				startTogether(ring, settings{})
+				for _, m := range ring {
+					if m.isOpen() == hadLogins {
+						t.Errorf("%s is open: %t", m.host, hadLogins)
+					}
+				}
+				ring[1].stop()
+				ring[2].stop()
+				if ring[0].stop().start(ring[0], settings{}).isOpen() == hadLogins {
+					t.Errorf("after a restart, the node is open: %t", hadLogins)
+				}
+			})
+		})
+	}
+}
