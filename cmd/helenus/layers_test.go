@@ -241,15 +241,16 @@ var allowedImports = map[string]string{
 	"cmd/helenus/fql":                "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/awskeys":   "",
 	"cmd/helenus/internal/bulk": "cmd/helenus/internal/bulk/clause cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile " +
-		"cmd/helenus/internal/bulk/tableio cmd/helenus/internal/bulk/valuetext cql cql/client cql/client/remote cql/client/script cql/schema " +
-		"cql/types cql/wire internal/progressbar storage/vfs",
+		"cmd/helenus/internal/bulk/tableio cmd/helenus/internal/bulk/tablewatch cmd/helenus/internal/bulk/valuetext cql cql/client " +
+		"cql/client/remote cql/client/script cql/schema cql/types cql/wire internal/progressbar storage/vfs",
 	"cmd/helenus/internal/bulk/clause":      "cql cql/client/script",
 	"cmd/helenus/internal/bulk/csvtext":     "",
 	"cmd/helenus/internal/bulk/parquetfile": "cmd/helenus/internal/bulk/valuetext cql/types cql/wire",
 	"cmd/helenus/internal/bulk/rowfile": "cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/parquetfile " +
 		"cmd/helenus/internal/bulk/valuetext cql/client/script cql/types cql/wire internal/textfile",
-	"cmd/helenus/internal/bulk/tableio":   "cql cql/client cql/client/remote cql/wire",
-	"cmd/helenus/internal/bulk/valuetext": "cql/client/display cql/types",
+	"cmd/helenus/internal/bulk/tableio":    "cql cql/client cql/client/remote cql/wire",
+	"cmd/helenus/internal/bulk/tablewatch": "cmd/helenus/internal/bulk/tableio cql/client/remote cql/types cql/wire",
+	"cmd/helenus/internal/bulk/valuetext":  "cql/client/display cql/types",
 	"cmd/helenus/internal/cqlsh": "cmd/helenus/internal/cqlsh/csvcopy cql cql/certs cql/client cql/client/display cql/client/remote " +
 		"cql/client/script cql/portable cql/types cql/wire internal/textfile parser parser/complete",
 	"cmd/helenus/internal/cqlsh/csvcopy": "cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/tableio " +

@@ -8,122 +8,141 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tablewatch"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client/remote"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
-// replay makes a Load take its file for a change file.
-type replay struct {
-	// reverts says that the changes are taken back.
-	reverts bool
-	// grace and truncated are those of the source.
-	grace     time.Duration
-	truncated int64
-	// finish, unless nil, is called when all changes are made, while the load can still be continued.
-	finish  func() error
-	applied appliedLines
-}
-
-// maxChangeLine bounds a line of a change file, which holds a row twice.
-const maxChangeLine = 512 << 20
-
-// loadOf returns the Load that replays a change file.
-func (r *replay) loadOf(s *source, file, rejects string) *Load {
-	r.grace, r.truncated, r.applied.path = s.gcGrace(), s.truncated, file+".applied"
-	return &Load{
-		Server: s.load.Server, TableName: s.load.TableName, Paths: []string{file}, Rejects: rejects, MaxRejects: -1, replay: r,
-		Read: rowfile.ReadOptions{Format: rowfile.Format{Name: rowfile.JSON}, Limit: maxChangeLine},
-	}
-}
-
-// end is called when the jobs of a load have ended with the given error, or with nil.
-func (r *replay) end(g *ledger, err error) error {
-	if err == nil && r.finish != nil {
-		g.save()
-		err = r.finish()
-	}
-	r.applied.close(err == nil)
-	return err
-}
-
-// readChange returns the change that a line asks for.
-func (r *replay) readChange(from *changeReader, rec *rowfile.Record) (*change, error) {
-	c, err := from.read(rec)
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("line %d: %w", rec.Line, err)
-	case c.timestamp == unknown:
-	case from.order != nil:
-		return nil, fmt.Errorf("%v is transactional, and ignores the timestamps by which later writes would win", from)
-	case c.timestamp < r.truncated:
-		return nil, fmt.Errorf("%v was truncated after the change, so a write would bring rows back", from)
-	case time.Since(time.UnixMicro(c.timestamp)) > r.grace:
-		return nil, fmt.Errorf("the change is older than gc_grace_seconds of %v, so a write could bring back what was deleted since", from)
-	}
-	if r.reverts {
-		c.reverse()
-	}
-	return c, nil
-}
-
 var errWrittenMeanwhile = errors.New("the row was written after it was read")
 
 // applyChunk makes the changes of a chunk, or sets their Problem.
-func (j *loadJob) applyChunk(ctx context.Context, c *chunk) error {
+func (j *loadJob) applyChunk(ctx context.Context, c *chunk) (err error) {
+	r, changes := j.load.replay, make([]*change, len(c.records))
+	for i := range c.records {
+		if changes[i], err = r.readChange(j.changes, &c.records[i]); err != nil {
+			return undecidedError{err}
+		}
+	}
+	if err = r.watch.Check(ctx, &j.out.Link); errors.Is(err, tablewatch.ErrEmptied) {
+		return undecidedError{err}
+	} else if err != nil {
+		return err
+	}
+	err = j.makeChanges(ctx, c, changes)
+	if err == nil && !r.reverts {
+		err = j.putBack(ctx, c, changes)
+	}
+	checked := r.watch.Check(ctx, &j.out.Link)
+	if errors.Is(checked, tablewatch.ErrEmptied) {
+		// The first job that notices ends the context of all jobs.
+		return undecidedError{errors.Join(checked, j.withdraw(context.WithoutCancel(ctx), c, changes))}
+	}
+	return cmp.Or(err, checked)
+}
+
+// makeChanges writes the changes, of which there is one for each record of the chunk.
+func (j *loadJob) makeChanges(ctx context.Context, c *chunk, changes []*change) error {
 	j.reset()
 	var v verdicts
-	var deletions []indexedChange
-	for i := 0; i < len(c.records) && v.failure == nil; i++ {
-		rec := &c.records[i]
-		x, err := j.load.replay.readChange(j.changes, rec)
+	for i := 0; i < len(changes) && v.failure == nil; i++ {
+		x, rec := changes[i], &c.records[i]
 		j.current.Index = i
 		switch {
-		case err != nil:
-			return err
 		case x.skipped != "":
 			rec.Problem = errors.New(x.skipped)
 		case x.timestamp == unknown:
 			v.judge(rec, j.applyConditionally(ctx, x, rec.Line))
 		default:
 			v.judge(rec, j.addChange(ctx, x))
-			if x.kind == deleted && !j.load.replay.reverts {
-				deletions = append(deletions, indexedChange{x, i})
-			}
 		}
 	}
 	v.send(ctx, j, j.writes, c)
-	if err := cmp.Or(ctx.Err(), v.failure); err != nil {
-		return err
-	}
-	return j.completeSurvivors(ctx, c, deletions)
+	return cmp.Or(ctx.Err(), v.failure)
 }
 
-// indexedChange is a change with the position of its record in a chunk.
-type indexedChange struct {
-	*change
-	index int
-}
+// halfChangedError says that a row has only a part of its change, and could not be put back. Its line stays in the change file.
+type halfChangedError struct{ error }
 
-// completeSurvivors takes back each deletion that a later write has outlived. That write would otherwise be all that is left of its row.
-func (j *loadJob) completeSurvivors(ctx context.Context, c *chunk, deletions []indexedChange) error {
-	query := fmt.Sprintf("SELECT %s FROM %v%s", tableio.Quoted(j.columns[0].Name), j.table, j.row.where)
-	results, err := j.out.ReadAll(ctx, query, sliceutil.Map(deletions, func(d indexedChange) []wire.Value { return bound(d.key) }))
+// putBack takes back each change that has left half a row. It reverses those changes in the given list.
+func (j *loadJob) putBack(ctx context.Context, c *chunk, changes []*change) error {
+	reasons, err := j.findHalfRows(ctx, c, changes)
 	if err != nil {
 		return err
 	}
 	j.reset()
 	var v verdicts
-	for i, d := range deletions {
-		if rec := &c.records[d.index]; len(results[i].Rows) > 0 && rec.Problem == nil {
-			j.current.Index, rec.Problem = d.index, errWrittenMeanwhile
-			d.reverse()
-			v.judge(rec, j.addChange(ctx, d.change))
-		}
+	for i := range reasons {
+		j.current.Index, c.records[i].Problem = i, nil
+		changes[i].reverse()
+		v.judge(&c.records[i], j.addChange(ctx, changes[i]))
 	}
 	v.send(ctx, j, j.writes, c)
+	for i, reason := range reasons {
+		if refusal := c.records[i].Problem; refusal != nil {
+			reason = halfChangedError{fmt.Errorf("%w. It may be half changed until a revert, because its old values were refused: %w", reason, refusal)}
+		}
+		c.records[i].Problem = reason
+	}
 	return cmp.Or(ctx.Err(), v.failure)
+}
+
+// findHalfRows says why a row may be half changed, by the position of its record. The server may have refused one of the writes of an update.
+// Or a later write has outlived a deletion, and is all that is left of its row.
+func (j *loadJob) findHalfRows(ctx context.Context, c *chunk, changes []*change) (map[int]error, error) {
+	reasons := map[int]error{}
+	var deletions []int
+	for i, x := range changes {
+		switch problem := c.records[i].Problem; {
+		case x.timestamp == unknown: // one statement makes the whole change
+		case x.kind == updated && remote.Refused(problem, cql.CodeInvalid):
+			reasons[i] = problem
+		case x.kind == deleted && problem == nil:
+			deletions = append(deletions, i)
+		}
+	}
+	query := fmt.Sprintf("SELECT %s FROM %v%s", tableio.Quoted(j.columns[0].Name), j.table, j.row.where)
+	results, err := j.out.ReadAll(ctx, query, sliceutil.Map(deletions, func(i int) []wire.Value { return bound(changes[i].key) }))
+	for n, result := range results {
+		if len(result.Rows) > 0 {
+			reasons[deletions[n]] = errWrittenMeanwhile
+		}
+	}
+	return reasons, err
+}
+
+// withdraw deletes what the changes of a chunk have written, because they may have arrived after a TRUNCATE or a DROP. Each deletion has the
+// timestamp of its change, so it removes nothing that was written after the command had begun.
+func (j *loadJob) withdraw(ctx context.Context, c *chunk, changes []*change) error {
+	j.out.Close() // the connection belongs to another context
+	j.reset()
+	for i, x := range changes {
+		if x.skipped != "" || x.timestamp == unknown || x.kind == deleted {
+			continue
+		}
+		s, err := j.setKey(x)
+		if err != nil {
+			continue // a line without its key was not written
+		}
+		j.current.Index = i
+		if x.kind == inserted {
+			j.addDeletion(x, s)
+		} else if columns := x.written(); len(columns) > 0 {
+			j.addDeletion(x, s, columns...)
+		}
+	}
+	var v verdicts
+	v.send(ctx, j, j.writes, c)
+	return v.failure
+}
+
+// addDeletion deletes the given columns with the timestamp of a change, or else its whole row.
+func (j *loadJob) addDeletion(c *change, s *scope, columns ...int) {
+	names := tableio.Quoted(sliceutil.Map(columns, func(i int) string { return j.columns[i].Name })...)
+	values := append(bound([][]byte{numberOrNull(c.timestamp)}), bound(c.key[:s.keys])...)
+	j.add(j.statement("DELETE "+names+" FROM "+j.name+" USING TIMESTAMP ?"+s.where), values)
 }
 
 func bound(values [][]byte) []wire.Value {
@@ -176,7 +195,7 @@ func (j *loadJob) addChange(ctx context.Context, c *change) error {
 	columns, now := c.written(), time.Now().Unix()
 	switch c.kind {
 	case deleted:
-		j.add(j.statement("DELETE FROM "+j.name+" USING TIMESTAMP ?"+s.where), append(bound([][]byte{numberOrNull(c.timestamp)}), bound(c.key)...))
+		j.addDeletion(c, s)
 		return nil
 	case inserted:
 		j.addInsert(&s.timedInsert, s, func(int) bool { return false }, stamp{c.timestamp, longestTTL(c, columns, now)}.values()...)

@@ -97,6 +97,7 @@ func (c *change) reverse() {
 // The fields of a line that hold no column. Their brackets keep them apart from the columns of the key.
 const (
 	tableField     = "(table)"
+	tableIDField   = "(table_id)"
 	kindField      = "(change)"
 	timestampField = "(timestamp)"
 	skippedField   = "(skipped)"
@@ -106,6 +107,8 @@ const (
 // changeLayout says which columns the lines of a change file have before and after.
 type changeLayout struct {
 	*table
+	// id is the table's id as text.
+	id       string
 	old, new []int
 }
 
@@ -139,6 +142,7 @@ func (l changeLayout) specs() []wire.ColumnSpec {
 	add(skippedField, types.TText)
 	add(witnessField, types.TText)
 	add(timestampField, types.TBigint)
+	add(tableIDField, types.TText)
 	add(tableField, types.TText)
 	return specs
 }
@@ -162,7 +166,7 @@ func (l changeLayout) line(c *change) [][]byte {
 	}
 	addVersions(c.old, l.old)
 	addVersions(c.new, l.new)
-	return append(line, textOrNull(c.skipped), textOrNull(c.witness), numberOrNull(c.timestamp), []byte(l.String()))
+	return append(line, textOrNull(c.skipped), textOrNull(c.witness), numberOrNull(c.timestamp), textOrNull(l.id), []byte(l.String()))
 }
 
 func (c *column) encodeExpiry(expiry []int64) []byte {
@@ -200,7 +204,8 @@ type changeReader struct {
 	setters map[string]func(*change, valuetext.Datum) error
 }
 
-func newChangeReader(t *table, converter *valuetext.Converter) *changeReader {
+// newChangeReader returns a reader that refuses the lines about another table than the one with the given id.
+func newChangeReader(t *table, id string, converter *valuetext.Converter) *changeReader {
 	r := &changeReader{table: t, converter: converter}
 	r.setters = map[string]func(*change, valuetext.Datum) error{
 		kindField:    func(c *change, d valuetext.Datum) error { c.kind = d.Text; return nil },
@@ -216,6 +221,12 @@ func newChangeReader(t *table, converter *valuetext.Converter) *changeReader {
 		tableField: func(_ *change, d valuetext.Datum) error {
 			if d.Text != t.String() {
 				return fmt.Errorf("it is about %s, and not %v", d.Text, t)
+			}
+			return nil
+		},
+		tableIDField: func(_ *change, d valuetext.Datum) error {
+			if d.Text != id {
+				return fmt.Errorf("it is about a table %v that was dropped since, or that is in another cluster. This one has the id %s", t, id)
 			}
 			return nil
 		},
@@ -261,7 +272,7 @@ func (r *changeReader) read(rec *rowfile.Record) (*change, error) {
 	if rec.Problem != nil {
 		return nil, rec.Problem
 	}
-	if !slices.Contains(rec.Names, tableField) || !slices.Contains(rec.Names, timestampField) {
+	if !slices.Contains(rec.Names, tableField) || !slices.Contains(rec.Names, tableIDField) || !slices.Contains(rec.Names, timestampField) {
 		return nil, errors.New("it is no line of helenus update, delete or diff")
 	}
 	for i, name := range slices.Backward(rec.Names) { // the name of the table is last, and explains the most

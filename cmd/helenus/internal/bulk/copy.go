@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/clause"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tablewatch"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/backoff"
@@ -61,6 +62,8 @@ type copying struct {
 	derived []derived
 	// bare is the stamp of a row that has only its key.
 	bare stamp
+	// watch is nil in a dry run.
+	watch *tablewatch.Watch
 }
 
 // Run copies. After an error, an equal Copy continues.
@@ -90,6 +93,11 @@ func (c *Copy) Run(ctx context.Context) (Counts, error) {
 		return Counts{}, err
 	}
 	u.Destination = Destination{Path: cmp.Or(c.Rejects, fmt.Sprintf("copy_%s_%s_%s%s", c.Target.Keyspace, c.Target.Table, s.job, rejectsSuffix)), lacksOverwrite: true}
+	began, now := time.Now(), int64(0)
+	if r.watch, now, err = to.watch(ctx); err != nil {
+		return Counts{}, err
+	}
+	u.truncated = began.Add(-time.Duration(now-r.watch.Truncated) * time.Microsecond)
 	if _, err := os.Lstat(u.Path); err == nil {
 		return Counts{}, fmt.Errorf("%s exists, and may list the rows that an earlier copy has rejected: remove it, or give --rejects", u.Path)
 	}
@@ -183,7 +191,14 @@ func (j copyJob) write(ctx context.Context, rows [][][]byte, c *chunk) error {
 		v.judge(&c.records[i], j.add(ctx, rows[i]))
 	}
 	v.send(ctx, w, w.writes, c)
-	return cmp.Or(ctx.Err(), v.failure)
+	if err := cmp.Or(ctx.Err(), v.failure); err != nil || j.watch == nil {
+		return err
+	}
+	err := j.watch.Check(ctx, &w.out.Link)
+	if errors.Is(err, tablewatch.ErrEmptied) {
+		return undecidedError{fmt.Errorf("%w, so it has only some of the rows. The same command begins anew", err)}
+	}
+	return err
 }
 
 func (j copyJob) add(ctx context.Context, row [][]byte) error {

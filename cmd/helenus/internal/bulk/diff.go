@@ -95,7 +95,7 @@ func (r *comparing) plan(ctx context.Context, from, to *source) (_ *scan, err er
 	if err := r.to.plan(ctx, to, to.table, nil, names, r.Where); err != nil {
 		return nil, err
 	}
-	r.layout = changeLayout{to.table, compared, compared}
+	r.layout = changeLayout{to.table, to.idText(), compared, compared}
 	if r.order, err = r.planOrder(ctx); err != nil {
 		return nil, err
 	}

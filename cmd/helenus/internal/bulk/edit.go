@@ -69,6 +69,10 @@ func (e *Edit) Run(ctx context.Context) (Counts, error) {
 		lines, err := r.read(ctx, u)
 		return Counts{Loaded: lines - s.tally, Rejected: s.tally}, err
 	}
+	changes, err := newReplay(ctx, src)
+	if err != nil {
+		return Counts{}, err
+	}
 	p := newPlanFile(e.File, s.job, r.Conditional)
 	complete, err := p.claim()
 	if err == nil && !complete {
@@ -78,7 +82,12 @@ func (e *Edit) Run(ctx context.Context) (Counts, error) {
 	if err != nil {
 		return Counts{}, err
 	}
-	return (&replay{finish: p.finish}).loadOf(src, p.path, p.rejects()).Run(ctx)
+	changes.finish = p.finish
+	l := changes.loadOf(p.path, p.rejects())
+	if err := changes.checkFirstLine(ctx, l, p.path); err != nil {
+		return Counts{}, err
+	}
+	return l.Run(ctx)
 }
 
 // read takes the timestamp for the changes, and writes their lines.
@@ -108,7 +117,7 @@ func (r *editing) plan(ctx context.Context, src *source) (_ *scan, err error) {
 	if r.rows, err = src.newSelection(r.Where); err != nil {
 		return nil, err
 	}
-	r.layout.table, r.scope = src.table, &src.row
+	r.layout.table, r.layout.id, r.scope = src.table, src.idText(), &src.row
 	if err := r.planColumns(ctx); err != nil {
 		return nil, err
 	}

@@ -1,14 +1,17 @@
 package bulk
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/clause"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -265,5 +268,70 @@ func TestConditionalEditKeepsTTLs(t *testing.T) {
 			b.counts(b.revert("t", fmt.Sprint(len(set))), 1, 0)
 			b.shows(all, `{"a": 1, "u": {"x": null, "y": 1}, "x": 20, "y": 9}`)
 		}
+	})
+}
+
+// refuse makes the server refuse the writes that have one of the values, as a guardrail does.
+func (b *bed) refuse(s *Server, values ...string) {
+	b.host(s, func(op wire.Opcode, body []byte) cql.ErrorCode {
+		if op == wire.OpExecute && slices.ContainsFunc(values, func(v string) bool { return bytes.Contains(body, []byte(v)) }) {
+			return cql.CodeInvalid
+		}
+		return 0
+	})
+}
+
+func TestRowWithRefusedWriteIsNotHalfChanged(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		// The TTL makes each column a write of its own.
+		b.run("CREATE TABLE k.t (p int PRIMARY KEY, a text, b text)", "UPDATE k.t SET a = 'old a' WHERE p = 1",
+			"UPDATE k.t USING TTL 9000 SET b = 'old b' WHERE p = 1")
+		const all, old = "SELECT JSON a, b FROM k.t", `{"a": "old a", "b": "old b"}`
+		e := b.edit("t", "f", "a = a + '!', b = b + '!'", "")
+		b.refuse(&e.Server, "old b!")
+		b.counts(e, 0, 1)
+		b.shows(all, old)
+		b.counts(b.revert("t", "f"), 0, 0)
+
+		// If the server also refuses the old value, the change file keeps the row.
+		e = b.edit("t", "g", "a = 'new a', b = b + '!'", "")
+		b.refuse(&e.Server, "old b!", "old a")
+		b.counts(e, 0, 1)
+		b.shows(all, `{"a": "new a", "b": "old b"}`)
+		b.counts(b.revert("t", "g"), 1, 0)
+		b.shows(all, old)
+	})
+}
+
+func TestRevertCompletesRowThatWasNotPutBack(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (p int PRIMARY KEY, a text, b text)", "INSERT INTO k.t (p, a) VALUES (123456, 'old a')")
+		e := b.edit("t", "f", "", "p > 0")
+		b.host(&e.Server, func(op wire.Opcode, body []byte) cql.ErrorCode {
+			if op == wire.OpPrepare && bytes.Contains(body, []byte("DELETE")) {
+				b.run("UPDATE k.t SET b = 'paid' WHERE p = 123456")
+			}
+			if bytes.Contains(body, []byte("old a")) {
+				return cql.CodeInvalid
+			}
+			return 0
+		})
+		b.counts(e, 0, 1)
+		b.counts(b.revert("t", "f"), 1, 0)
+		b.shows("SELECT JSON a, b FROM k.t", `{"a": "old a", "b": "paid"}`)
+	})
+}
+
+func TestRefusedRevertLetsEditContinue(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newFilledBed(t, 1)
+		b.run("CREATE TABLE k.other (p int PRIMARY KEY)")
+		e := b.edit("t", "f", "a = 'after'", "")
+		e.Rate = 3
+		b.interrupt(e, 18*time.Second)
+		b.fails(b.revert("other", "f"), "it is about k.t")
+		b.counts(e, emptiedRows, 0)
 	})
 }

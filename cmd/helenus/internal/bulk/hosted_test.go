@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -34,14 +33,14 @@ func readFrame(c net.Conn) []byte {
 
 // host puts a front before the node that acts as a hosted service. The callback returns the code of a refusal, or 0 to pass a request on.
 func (b *bed) host(s *Server, decide func(op wire.Opcode, body []byte) cql.ErrorCode) {
-	var mu sync.Mutex
+	deciding := make(chan struct{}, 1) // a wait for a mutex would stop the virtual time
 	serve := func(client, node net.Conn) {
 		defer client.Close()
 		defer node.Close()
 		for frame := readFrame(client); frame != nil; frame = readFrame(client) {
-			mu.Lock()
+			deciding <- struct{}{}
 			code := decide(wire.Opcode(frame[4]), frame[9:])
-			if mu.Unlock(); code == 0 {
+			if <-deciding; code == 0 {
 				node.Write(frame)
 				client.Write(readFrame(node))
 				continue

@@ -3,6 +3,7 @@ package bulk
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -45,6 +46,8 @@ type rejection struct {
 	Line   int    `json:"line"`
 	Reason string `json:"reason"`
 	Row    string `json:"row"`
+	// HalfChanged says that the reason is a halfChangedError.
+	HalfChanged bool `json:"half_changed,omitempty"`
 }
 
 // ledger keeps the progress of a load and its rejected rows.
@@ -129,7 +132,7 @@ func (g *ledger) add(c *chunk) error {
 		if next.Rejected++; next.Rejected <= shownRejects {
 			g.load.printf("Rejected %s:%d: %v", c.from.Path, rec.Line, rec.Problem)
 		}
-		size, err := g.reject(rejection{c.from.Path, rec.Line, rec.Problem.Error(), rec.Text()})
+		size, err := g.reject(rejection{c.from.Path, rec.Line, rec.Problem.Error(), rec.Text(), errors.As(rec.Problem, new(halfChangedError))})
 		if next.RejectsSize += int64(size); err != nil {
 			return fmt.Errorf("cannot keep a rejected row: %w; --rejects names another file", err)
 		}
@@ -174,6 +177,8 @@ func (g *ledger) close(failure error) (Counts, error) {
 	// If no row was stored, the next run must try the rejected ones again, because the user may have corrected the table.
 	if failure == nil || g.state.Loaded == 0 {
 		os.Remove(g.progressFile)
+	} else if errors.As(failure, new(undecidedError)) {
+		g.save()
 	} else if g.load.replay != nil {
 		g.save()
 		failure = fmt.Errorf("%w\nThe command has stopped after %d changes. The same command continues it", failure, g.state.Loaded)

@@ -60,7 +60,7 @@ func (t *table) newJob(number int) *loadJob {
 		cells: make([]cell, len(t.columns)), statements: map[string]*tableio.Statement{},
 	}
 	if l.replay != nil {
-		j.changes = newChangeReader(t, j.converter)
+		j.changes = newChangeReader(t, l.replay.target.idText(), j.converter)
 	}
 	return j
 }

@@ -31,6 +31,8 @@ type Destination struct {
 
 	// lacksOverwrite says that the command has no flag for Overwrite.
 	lacksOverwrite bool
+	// truncated is when the target of a copy was last truncated, by the client's clock. A run that began earlier is not continued.
+	truncated time.Time
 }
 
 // anew tells how to give up an interrupted run.
@@ -170,6 +172,7 @@ func (o *output) claim() (err error) {
 			earlier.Began, earlier.Saved = info.ModTime(), info.ModTime()
 		}
 		switch _, err := os.Stat(o.Path); {
+		case found && earlier.Began.Before(o.truncated): // the target has lost the rows that were copied
 		case found && !earlier.isStale():
 			o.state = earlier
 			return nil

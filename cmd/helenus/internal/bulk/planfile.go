@@ -71,7 +71,7 @@ func (p planFile) finish() error {
 	return nil
 }
 
-// copyAccepted copies the plan without its rejected lines, which the ledger has listed in their order.
+// copyAccepted copies the plan without the lines whose rows are unchanged. The ledger has listed the rejected lines in their order.
 func (p planFile) copyAccepted(name string) error {
 	planned, unopened := os.Open(p.path)
 	rejected, unlisted := os.Open(p.rejects())
@@ -84,6 +84,7 @@ func (p planFile) copyAccepted(name string) error {
 	var next rejection
 	for number := 1; ; number++ {
 		if number > next.Line && rejects.More() {
+			next = rejection{}
 			if err := rejects.Decode(&next); err != nil {
 				return fmt.Errorf("%s: %w", p.rejects(), err)
 			}
@@ -92,7 +93,7 @@ func (p planFile) copyAccepted(name string) error {
 		if errors.Is(err, io.EOF) {
 			return cmp.Or(out.Flush(), to.Sync())
 		}
-		if err == nil && number != next.Line {
+		if err == nil && (number != next.Line || next.HalfChanged) {
 			_, err = out.Write(line)
 		}
 		if err != nil {
@@ -101,17 +102,14 @@ func (p planFile) copyAccepted(name string) error {
 	}
 }
 
-// changesToRevert returns the change file, or the plan of an interrupted Edit in its place. If it abandons that Edit, the plan becomes the
-// change file, so that the Edit cannot be continued.
-func changesToRevert(changeFile string, abandons bool) (string, error) {
+// changesToRevert returns the change file, or the plan of an interrupted Edit in its place.
+func changesToRevert(changeFile string) (string, error) {
 	plan := findPlan(changeFile)
 	switch _, err := os.Lstat(changeFile); {
 	case err == nil || plan == "":
 		return changeFile, nil
 	case strings.HasSuffix(plan, conditionalSuffix):
 		return "", errors.New("the conditional changes are not finished, so it is unknown which were made: run their command again first")
-	case abandons:
-		return changeFile, os.Rename(plan, changeFile)
 	}
 	return plan, nil
 }

@@ -1,6 +1,7 @@
 package bulk
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -47,8 +48,12 @@ type racedRow struct {
 	first order
 	// chosen says that the row meets the command's condition, which the application never changes.
 	chosen bool
-	// actedAt is the time of the action in microseconds, or 0 if the application has found no row.
+	// conditional says that the application adds IF EXISTS, although the command may be a plain one.
+	conditional bool
+	// actedAt is the time of the action in microseconds, or 0 if the action has written nothing.
 	actedAt int64
+	// foundNothing says that the application has tried its action, and was told that the row does not exist.
+	foundNothing bool
 }
 
 // race runs commands beside an application, and kills them and a node at drawn times.
@@ -70,6 +75,7 @@ func newRace(t *testing.T, seed uint64) *race {
 	r.run("CREATE TABLE k.t ("+columns+", s int STATIC, PRIMARY KEY (p, c))", "CREATE TABLE k.u ("+columns+", PRIMARY KEY (c, p))")
 	for id := range racedRows {
 		x := racedRow{action: actions[r.IntN(len(actions))], first: order{1 + id, "open", "[1,1]", r.IntN(2) == 0}, chosen: r.IntN(4) > 0}
+		x.conditional = r.IntN(2) == 0
 		ttl := map[bool]int{true: 100_000}[x.first.Expires]
 		r.ask(fmt.Sprintf("INSERT INTO k.t (p, c, s, chosen, n, paid, items, tags) VALUES (%d, %d, 7, %t, %d, 'open', [1, 1], {1: 1}) USING TTL %d",
 			id/3, id, x.chosen, x.first.N, ttl))
@@ -91,19 +97,24 @@ func (r *race) ask(text string) (rows [][][]byte) {
 	return rows
 }
 
-// act runs the action of a row on some tables, if the first of them has the row.
+// act runs the action of a row on some tables. A plain update is left out if the first table lacks the row, because it would create one.
 func (r *race) act(id int, tables ...string) {
 	x := &r.rows[id]
-	if x.statement == "" || len(r.ask("SELECT p FROM k.t WHERE "+raceKey(id))) == 0 {
-		return
-	}
-	x.actedAt = time.Now().UnixMicro()
-	using, condition := fmt.Sprint("USING TIMESTAMP ", x.actedAt), ""
-	if r.conditional {
-		using, condition = "", "IF EXISTS"
-	}
-	for _, table := range tables {
-		r.ask(fmt.Sprintf(strings.Replace(x.statement, "TABLE", table, 1), using, raceKey(id), condition))
+	switch {
+	case x.statement == "":
+	case r.conditional || (x.conditional && len(tables) == 1):
+		began := time.Now().UnixMicro()
+		answer := r.ask(fmt.Sprintf(strings.Replace(x.statement, "TABLE", "t", 1), "", raceKey(id), "IF EXISTS"))
+		if x.foundNothing = answer[0][0][0] == 0; !x.foundNothing {
+			x.actedAt = began
+		}
+	case strings.HasPrefix(x.statement, "UPDATE") && len(r.ask("SELECT p FROM k.t WHERE "+raceKey(id))) == 0:
+		x.foundNothing = true
+	default:
+		x.actedAt = time.Now().UnixMicro()
+		for _, table := range tables {
+			r.ask(fmt.Sprintf(strings.Replace(x.statement, "TABLE", table, 1), fmt.Sprint("USING TIMESTAMP ", x.actedAt), raceKey(id), ""))
+		}
 	}
 }
 
@@ -211,7 +222,8 @@ func (r *race) listed(file string) map[int]int64 {
 	return all
 }
 
-// withoutCommand returns what a row would be if only the application had run.
+// withoutCommand returns what a row would be if only the application had run. A statement that was not applied is no write, so after a revert
+// the row is back even if the application has tried DELETE ... IF EXISTS on it.
 func (x *racedRow) withoutCommand() order {
 	if x.actedAt == 0 {
 		return x.first
@@ -252,6 +264,9 @@ func (r *race) edit(set string, change func(order) order) {
 		case isSkipped && x.actedAt == 0 && !r.conditional: // the command has skipped it without a reason
 		default:
 			allowed = []order{x.withoutCommand()}
+		}
+		if x.foundNothing && (set != "" || !x.chosen) {
+			r.T.Fatalf("the application has not found row %d, which nobody has deleted: %+v", id, x)
 		}
 		if !slices.Contains(allowed, got[id]) || (isChanged && (isSkipped || !x.chosen)) {
 			r.T.Fatalf("row %d is %+v, want one of %+v. Changed: %t at %d, skipped: %t, %+v", id, got[id], allowed, isChanged, at, isSkipped, x)
@@ -313,4 +328,51 @@ func TestCommandsRaceWithApplication(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestDeletionsAndPaymentsSurvive lets an application delete 100 rows and pay 100 others, after a command has read them and before it writes.
+func TestDeletionsAndPaymentsSurvive(t *testing.T) {
+	for name, set := range map[string]string{"update": "status = 'closed'", "delete": ""} {
+		for _, conditional := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, " conditional ", conditional), func(t *testing.T) {
+				harness.Bubble(t, func(t *testing.T) {
+					b := newBed(t, 1)
+					b.run("CREATE TABLE k.t (p int PRIMARY KEY, status text, item text)")
+					b.write("in.csv", "p,status,item\n"+numbered(300, func(i int) string { return fmt.Sprint(i, ",open,hammer") }))
+					b.outcome(b.load("t", "in.csv"))
+					e, raced := b.edit("t", "f", set, "status = 'open'"), false
+					e.Conditional = conditional
+					b.host(&e.Server, func(_ wire.Opcode, body []byte) cql.ErrorCode {
+						if !raced && (bytes.Contains(body, []byte("UPDATE ")) || bytes.Contains(body, []byte("DELETE "))) {
+							raced = true
+							condition := map[bool]string{true: " IF EXISTS"}[conditional]
+							for p := range 100 {
+								b.run(fmt.Sprint("DELETE FROM k.t WHERE p = ", p, condition), fmt.Sprint("UPDATE k.t SET status = 'paid' WHERE p = ", 100+p, condition))
+							}
+						}
+						return 0
+					})
+					const count = "SELECT JSON count(*) AS n FROM k.t WHERE %s ALLOW FILTERING"
+					for i, c := range []command{e, b.revert("t", "f")} {
+						_, err := c.Run(harness.Context(t))
+						b.must(err)
+						b.shows(fmt.Sprintf(count, "p < 100"), `{"n": 0}`)
+						b.shows(fmt.Sprintf(count, "status = 'paid' AND item = 'hammer'"), `{"n": 100}`)
+						b.shows(fmt.Sprintf(count, "status = 'open'"), fmt.Sprintf(`{"n": %d}`, 100*i))
+					}
+				})
+			})
+		}
+	}
+}
+
+// TestRevertAfterApplicationDeletesAgain shows which deletions a revert can respect. A conditional one that is not applied writes nothing.
+func TestRevertAfterApplicationDeletesAgain(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newFilledBed(t, 1)
+		b.counts(b.edit("t", "f", "", "p < 2"), 2, 0)
+		b.run("DELETE FROM k.t WHERE p = 0", "DELETE FROM k.t WHERE p = 1 IF EXISTS")
+		b.counts(b.revert("t", "f"), 2, 0)
+		b.shows("SELECT JSON p FROM k.t WHERE p IN (0, 1)", `{"p": 1}`)
+	})
 }

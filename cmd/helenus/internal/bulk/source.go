@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tablewatch"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client/remote"
 	"github.com/helenusdb/helenus/cql/types"
@@ -20,8 +21,6 @@ type source struct {
 	session *remote.Session
 	// id is nil for a view, and so is grace.
 	id, grace []byte
-	// truncated is the time of the table's last TRUNCATE in microseconds, or 0.
-	truncated int64
 }
 
 // openSource describes a table. The caller closes the session.
@@ -41,9 +40,6 @@ func openSource(ctx context.Context, s Server, name TableName) (_ *source, err e
 	if err == nil {
 		src.table, err = l.readTable(ctx, src.session)
 	}
-	if err == nil {
-		err = src.readTruncation(ctx)
-	}
 	if err != nil {
 		src.session.Close()
 		return nil, fmt.Errorf("%v: %w", name, err)
@@ -51,19 +47,21 @@ func openSource(ctx context.Context, s Server, name TableName) (_ *source, err e
 	return src, nil
 }
 
-func (s *source) readTruncation(ctx context.Context) error {
-	rows, err := s.session.Lookup(ctx, "SELECT truncated_at FROM system.local")
-	if len(rows) == 0 || rows[0][0] == nil {
-		return err
+// watch begins to watch for a TRUNCATE or a DROP of the table. The result "now" is the server's time in microseconds.
+func (s *source) watch(ctx context.Context) (w *tablewatch.Watch, now int64, err error) {
+	if now, err = s.serverTime(ctx); err != nil {
+		return nil, 0, err
 	}
-	parts, err := types.AllElements(rows[0][0], 2)
-	for entry := range slices.Chunk(parts, 2) {
-		const timeAt = 12 // a position in the commit log comes first
-		if bytes.Equal(entry[0], s.id) && len(entry[1]) >= timeAt+8 {
-			s.truncated = types.Int64(entry[1][timeAt:]) * 1000
-		}
+	w, err = tablewatch.Begin(ctx, s.session, s.load.Targets, tablewatch.Table{Keyspace: s.load.Keyspace, Name: s.load.Table, ID: s.id}, now)
+	return w, now, err
+}
+
+// idText returns the table's id as CQL prints it, or "" for a view.
+func (s *source) idText() string {
+	if len(s.id) != 16 {
+		return ""
 	}
-	return err
+	return string(types.AppendUUIDText(nil, s.id))
 }
 
 func isQuorum(level cql.Consistency) bool {

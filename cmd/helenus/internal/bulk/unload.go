@@ -96,7 +96,7 @@ type unloading struct {
 	warnOfEmpty     sync.Once
 }
 
-// undecidedError ends an unload that can go on only when the user has chosen a flag.
+// undecidedError ends a run that the same command does not simply continue. For example, the user must choose a flag.
 type undecidedError struct{ error }
 
 // Run unloads, and returns the number of rows in the files. After an error, an equal Unload continues, unless it writes to a stream.

@@ -1,0 +1,159 @@
+package bulk
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
+)
+
+const (
+	createEmptied = "CREATE TABLE k.t (p int PRIMARY KEY, a text, l list<int>)"
+	emptiedRows   = 30
+)
+
+// emptyings has the statements that remove all rows of k.t without a tombstone, by a word of the error that they cause.
+var emptyings = map[string][]string{"truncated": {"TRUNCATE k.t"}, "dropped": {"DROP TABLE k.t", createEmptied}}
+
+func newFilledBed(t *testing.T, nodes int) *bed {
+	b := newBed(t, nodes)
+	b.run(createEmptied)
+	for p := range emptiedRows {
+		b.run(fmt.Sprintf("INSERT INTO k.t (p, a, l) VALUES (%d, 'before', [1])", p))
+	}
+	time.Sleep(time.Second)
+	return b
+}
+
+func (b *bed) fails(c command, text string) {
+	b.T.Helper()
+	if _, err := c.Run(harness.Context(b.T)); err == nil || !strings.Contains(err.Error(), text) {
+		b.T.Errorf("%v, want %q", err, text)
+	}
+}
+
+// interrupt stops a command after some time.
+func (b *bed) interrupt(c command, after time.Duration) {
+	b.T.Helper()
+	ctx, cancel := context.WithTimeout(harness.Context(b.T), after)
+	defer cancel()
+	if _, err := c.Run(ctx); err == nil {
+		b.T.Fatal("the command has ended")
+	}
+}
+
+// beforeWrite runs statements just before the server gets the tenth request that has the given value.
+func (b *bed) beforeWrite(s *Server, value string, statements ...string) {
+	seen := 0
+	b.host(s, func(op wire.Opcode, body []byte) cql.ErrorCode {
+		if op == wire.OpExecute && bytes.Contains(body, []byte(value)) {
+			if seen++; seen == 10 {
+				b.run(statements...)
+			}
+		}
+		return 0
+	})
+}
+
+func TestEmptiedTableStaysEmpty(t *testing.T) {
+	for word, statements := range emptyings {
+		for name, run := range map[string]func(*bed){
+			"before a revert": func(b *bed) {
+				b.counts(b.edit("t", "f", "", "p >= 0"), emptiedRows, 0)
+				b.run(statements...)
+				b.fails(b.revert("t", "f"), word)
+			},
+			"during a revert": func(b *bed) {
+				b.counts(b.edit("t", "f", "", "p >= 0"), emptiedRows, 0)
+				r := b.revert("t", "f")
+				r.Rate = 50
+				b.beforeWrite(&r.Server, "before", statements...)
+				b.fails(r, word)
+				b.fails(r, word)
+			},
+			"during an update": func(b *bed) {
+				e := b.edit("t", "f", "a = a + 'after', l = [2]", "")
+				e.Rate = 50
+				b.beforeWrite(&e.Server, "beforeafter", statements...)
+				b.fails(e, word)
+				b.fails(e, map[string]string{"truncated": word, "dropped": "another command"}[word])
+				b.fails(b.revert("t", "f"), word)
+			},
+		} {
+			t.Run(word+" "+name, func(t *testing.T) {
+				harness.Bubble(t, func(t *testing.T) {
+					b := newFilledBed(t, 1)
+					run(b)
+					b.shows("SELECT JSON * FROM k.t", "")
+				})
+			})
+		}
+	}
+}
+
+func TestTruncationOfAnotherTableStopsNothing(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newFilledBed(t, 1)
+		b.run("CREATE TABLE k.other (p int PRIMARY KEY)")
+		e := b.edit("t", "f", "a = a + 'after'", "")
+		b.beforeWrite(&e.Server, "beforeafter", "TRUNCATE k.other", "ALTER TABLE k.t ADD b int")
+		b.counts(e, emptiedRows, 0)
+		b.counts(b.revert("t", "f"), emptiedRows, 0)
+	})
+}
+
+// TestRevertThroughNewNode gives the command only a node that has no record of the TRUNCATE, like one that has joined Cassandra since.
+func TestRevertThroughNewNode(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newFilledBed(t, 2)
+		b.counts(b.edit("t", "f", "", "p >= 0"), emptiedRows, 0)
+		b.run("TRUNCATE k.t")
+		r := b.revert("t", "f")
+		b.host(&r.Server, func(_ wire.Opcode, body []byte) cql.ErrorCode {
+			if at := bytes.Index(body, []byte("'local'")); at > 0 && bytes.Contains(body, []byte("truncated_at")) {
+				copy(body[at:], "'empty'")
+			}
+			return 0
+		})
+		b.fails(r, "truncated")
+		b.shows("SELECT JSON * FROM k.t", "")
+	})
+}
+
+// TestDiffFillsTableThatWasCreatedAgain shows that only the id of the second table counts.
+func TestDiffFillsTableThatWasCreatedAgain(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newFilledBed(t, 1)
+		b.run("CREATE TABLE k.restored (p int PRIMARY KEY, a text, l list<int>)")
+		b.counts(b.copy("t", "restored", ""), emptiedRows, 0)
+		b.run(emptyings["dropped"]...)
+		b.differs(b.diff("restored", "t", ""), Differences{Listed: emptiedRows})
+		b.counts(b.revert("t", "diff"), emptiedRows, 0)
+		b.differs(b.diff("restored", "t", ""), Differences{})
+	})
+}
+
+func TestCopyBeginsAnewAfterTruncation(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newFilledBed(t, 1)
+		b.run("CREATE TABLE k.u (p int PRIMARY KEY, a text, l list<int>)")
+		c := b.copy("t", "u", "")
+		c.From.Rate = 1
+		b.interrupt(c, 15*time.Second)
+		b.run("TRUNCATE k.u")
+		time.Sleep(time.Second)
+		b.counts(c, emptiedRows, 0)
+		b.differs(b.diff("t", "u", ""), Differences{})
+
+		b.beforeWrite(&c.To, "before", "TRUNCATE k.u")
+		b.fails(c, "truncated")
+		b.counts(c, emptiedRows, 0)
+		b.differs(b.diff("t", "u", ""), Differences{})
+	})
+}

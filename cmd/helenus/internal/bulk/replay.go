@@ -1,0 +1,113 @@
+package bulk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tablewatch"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
+)
+
+// replay makes a Load take its file for a change file.
+type replay struct {
+	target *source
+	watch  *tablewatch.Watch
+	// reverts says that the changes are taken back. revives is Revert.Revive.
+	reverts, revives bool
+	// finish, unless nil, is called when all changes are made, while the load can still be continued.
+	finish  func() error
+	applied appliedLines
+}
+
+// maxChangeLine bounds a line of a change file, which holds a row twice.
+const maxChangeLine = 512 << 20
+
+func newReplay(ctx context.Context, target *source) (*replay, error) {
+	watch, _, err := target.watch(ctx)
+	return &replay{target: target, watch: watch}, err
+}
+
+// loadOf returns the Load that replays a change file.
+func (r *replay) loadOf(file, rejects string) *Load {
+	r.applied.path = file + ".applied"
+	return &Load{
+		Server: r.target.load.Server, TableName: r.target.load.TableName, Paths: []string{file}, Rejects: rejects, MaxRejects: -1, replay: r,
+		Read: rowfile.ReadOptions{Format: rowfile.Format{Name: rowfile.JSON}, Limit: maxChangeLine},
+	}
+}
+
+// end is called when the jobs of a load have ended with the given error, or with nil.
+func (r *replay) end(g *ledger, err error) error {
+	if err == nil && r.finish != nil {
+		g.save()
+		err = r.finish()
+	}
+	r.applied.close(err == nil)
+	return err
+}
+
+// readChange returns the change that a line asks for.
+func (r *replay) readChange(from *changeReader, rec *rowfile.Record) (*change, error) {
+	c, err := from.read(rec)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("line %d: %w", rec.Line, err)
+	case c.timestamp == unknown && c.kind == deleted && r.reverts && !r.revives:
+		return nil, errors.New("a conditional deletion has no timestamp, so its revert also brings back the rows that the application has deleted " +
+			"or truncated since. --revive accepts that")
+	case c.timestamp == unknown:
+	case from.order != nil:
+		return nil, fmt.Errorf("%v is transactional, and ignores the timestamps by which later writes would win", from)
+	case c.timestamp < r.watch.Truncated:
+		return nil, fmt.Errorf("%v was truncated after the change, so a write would bring rows back", from)
+	case time.Since(time.UnixMicro(c.timestamp)) > r.target.gcGrace():
+		return nil, fmt.Errorf("the change is older than gc_grace_seconds of %v, so a write could bring back what was deleted since", from)
+	}
+	if r.reverts {
+		c.reverse()
+	}
+	return c, nil
+}
+
+// checkFirstLine refuses a file before the first write. All its lines have one table and one way to write, and the first line is the oldest.
+func (r *replay) checkFirstLine(ctx context.Context, l *Load, file string) error {
+	_, err := r.check(ctx, l, file, 1, io.Discard)
+	return err
+}
+
+// check reads up to the given number of lines, and returns an error if one must be refused. It previews the first ones.
+func (r *replay) check(ctx context.Context, l *Load, file string, lines int64, preview io.Writer) (counts Counts, err error) {
+	in, err := l.openInput(ctx, input{Path: file})
+	if err != nil {
+		return counts, err
+	}
+	defer in.close()
+	shown := firstLines{out: preview}
+	changes := newChangeReader(r.target.table, r.target.idText(), valuetext.NewConverter(l.Style, l.Read.Limit))
+	for ctx.Err() == nil && counts.Loaded+counts.Rejected < lines {
+		rec, err := in.next()
+		if errors.Is(err, io.EOF) {
+			return counts, nil
+		}
+		var c *change
+		if err == nil {
+			c, err = r.readChange(changes, &rec)
+		}
+		if err == nil {
+			_, err = fmt.Fprintln(&shown, rec.Text())
+		}
+		switch {
+		case err != nil:
+			return counts, fmt.Errorf("%s: %w\nThis run has changed nothing", file, err)
+		case c.skipped != "":
+			counts.Rejected++
+		default:
+			counts.Loaded++
+		}
+	}
+	return counts, ctx.Err()
+}
