@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/shellword"
 )
 
 // ccmMark is the name of the file that marks a folder as written by helenus ccm-home.
@@ -27,7 +28,7 @@ func ccmHomeCommand() *cobra.Command {
 				err = writeCCMHome(dir)
 			}
 			if err == nil {
-				fmt.Fprintf(cmd.OutOrStdout(), "Next: ccm create test --install-dir %s -n 3 --start\n", shellQuote(dir))
+				fmt.Fprintf(cmd.OutOrStdout(), "Next: ccm create test --install-dir %s -n 3 --start\n", shellword.Quote(dir))
 			}
 			return err
 		},
@@ -43,7 +44,7 @@ func writeCCMHome(dir string) error {
 	if err != nil {
 		return err
 	}
-	for _, file := range ccmFiles(shellQuote(program)) {
+	for _, file := range ccmFiles(shellword.Quote(program)) {
 		path, mode := filepath.Join(dir, file[0]), os.FileMode(0o644)
 		if strings.HasPrefix(file[1], "#!") {
 			mode = 0o755
@@ -83,6 +84,3 @@ func ccmFiles(program string) [][2]string {
 			`echo 'openjdk version "11.0.0"' >&2`)},
 	}
 }
-
-// shellQuote returns text as one word for sh.
-func shellQuote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

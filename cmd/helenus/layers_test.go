@@ -21,7 +21,7 @@ const module = "github.com/helenusdb/helenus"
 // importedAnywhere lists the helpers that every package may import.
 const importedAnywhere = "cql/errorcount cql/tuning cql/unsynced internal/backoff internal/cgroup internal/dialer internal/immutable internal/invariant internal/longlock " +
 	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/redact internal/sliceutil internal/wake internal/keylock internal/throttle " +
-	"internal/noeffect"
+	"internal/noeffect internal/shellword"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
 var allowedImports = map[string]string{
@@ -322,6 +322,7 @@ var allowedImports = map[string]string{
 	"internal/pulse":                 "",
 	"internal/ram":                   "cql",
 	"internal/redact":                "",
+	"internal/shellword":             "",
 	"internal/sliceutil":             "",
 	"internal/socket":                "",
 	"internal/testutil/cputime":      "",

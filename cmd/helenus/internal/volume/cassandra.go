@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/migration/foreign"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/internal/shellword"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -35,10 +36,11 @@ func AdviseImport(ctx context.Context, err error, cfg *config.Config) error {
 	if len(cfg.InitialToken) > 0 {
 		command = append(command, "HELENUS_INITIAL_TOKEN="+strings.Join(cfg.InitialToken, ","))
 	}
-	command = append(command, "helenus import --data-dir", quote(target), "--cluster-name", quote(cfg.ClusterName), "--dc", quote(cfg.DC),
-		"--rack", quote(cfg.Rack))
+	command = append(command, "helenus import --data-dir", shellword.Quote(target), "--cluster-name", shellword.Quote(cfg.ClusterName),
+		"--dc", shellword.Quote(cfg.DC), "--rack", shellword.Quote(cfg.Rack))
 	// The roles come along even if the node checks no logins now, so that it has them when logins are turned on.
-	command = append(command, "--roles", quote(refusal.Data), fmt.Sprintf("&& chown -R %d:%d", os.Getuid(), os.Getgid()), quote(target))
+	command = append(command, "--roles", shellword.Quote(refusal.Data))
+	command = append(command, fmt.Sprintf("&& chown -R %d:%d", os.Getuid(), os.Getgid()), shellword.Quote(target))
 
 	variables := []string{"HELENUS_DATA_DIR=" + target}
 	// The other folders of the settings hold Cassandra's files too.
@@ -69,12 +71,4 @@ func adviseMigration(refusal node.CassandraFolderError, nodes int, variables []s
 		"HELENUS_ADMIN_TOKEN_FILE=%[3]s\nThen start one more container of this image, with the same network and secret. Mount the volume of "+
 		"each node there, as /old/1, /old/2 and so on. When all nodes have joined, run this in its shell, with the name of any node:\n  %[6]s",
 		refusal.Dir, nodes, token, os.Getuid(), strings.Join(variables, " "), command+readMounts().below(refusal.Data))
-}
-
-// quote makes a text one word for the shell.
-func quote(text string) string {
-	if !strings.ContainsFunc(text, func(r rune) bool { return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789/_-.", r) }) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
