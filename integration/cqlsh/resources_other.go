@@ -2,6 +2,11 @@
 
 package main
 
-import "os"
+import (
+	"os"
+	"time"
+)
 
 func resources(*os.ProcessState) string { return "" }
+
+func processorTime(int) time.Duration { return 0 }
