@@ -209,12 +209,16 @@ func (r *loading) readFile(ctx context.Context, in *openInput, at place, before 
 	if r.Rate > 0 {
 		rows = min(rows, r.Rate/10+1)
 	}
+	leastSize := 8 * len(r.table.columns)
+	if r.replay != nil { // a job holds the changes of a whole chunk, with two versions of each column
+		leastSize *= 4
+	}
 	for err == nil {
 		c := &chunk{from: in, records: make([]rowfile.Record, 0, rows), written: make(chan struct{})}
 		for err == nil && len(c.records) < rows && c.memory < share {
 			var rec rowfile.Record
 			if rec, err = r.nextRow(in); err == nil {
-				c.records, c.memory = append(c.records, rec), c.memory+recordCopies*int64(max(rec.Size, 8*len(r.table.columns)))
+				c.records, c.memory = append(c.records, rec), c.memory+recordCopies*int64(max(rec.Size, leastSize))
 			}
 		}
 		at.Rows += int64(len(c.records))
