@@ -84,7 +84,8 @@ func (e *Edit) Run(ctx context.Context) (Counts, error) {
 	}
 	changes.finish = p.finish
 	l := changes.loadOf(p.path, p.rejects())
-	if err := changes.checkFirstLine(ctx, l, p.path); err != nil {
+	// All lines of a plan have one table and one timestamp, so the first one stands for all.
+	if _, err := changes.check(ctx, l, p.path, 1, io.Discard); err != nil {
 		return Counts{}, err
 	}
 	return l.Run(ctx)

@@ -335,3 +335,13 @@ func TestRefusedRevertLetsEditContinue(t *testing.T) {
 		b.counts(e, emptiedRows, 0)
 	})
 }
+
+func TestRevertChecksEachLineFirst(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newFilledBed(t, 1)
+		b.counts(b.edit("t", "f", "", "p >= 0"), emptiedRows, 0)
+		b.write("f", b.read("f")+`{"p": 1}`+"\n")
+		b.fails(b.revert("t", "f"), "changed nothing")
+		b.shows("SELECT JSON * FROM k.t", "")
+	})
+}

@@ -73,12 +73,6 @@ func (r *replay) readChange(from *changeReader, rec *rowfile.Record) (*change, e
 	return c, nil
 }
 
-// checkFirstLine refuses a file before the first write. All its lines have one table and one way to write, and the first line is the oldest.
-func (r *replay) checkFirstLine(ctx context.Context, l *Load, file string) error {
-	_, err := r.check(ctx, l, file, 1, io.Discard)
-	return err
-}
-
 // check reads up to the given number of lines, and returns an error if one must be refused. It previews the first ones.
 func (r *replay) check(ctx context.Context, l *Load, file string, lines int64, preview io.Writer) (counts Counts, err error) {
 	in, err := l.openInput(ctx, input{Path: file})

@@ -41,7 +41,8 @@ func (r *Revert) Run(ctx context.Context) (Counts, error) {
 	if r.Preview != nil {
 		return changes.check(ctx, l, file, math.MaxInt64, r.Preview)
 	}
-	if err := changes.checkFirstLine(ctx, l, file); err != nil {
+	// A person may have edited or joined the file, so any line can be the one that is refused.
+	if _, err := changes.check(ctx, l, file, math.MaxInt64, io.Discard); err != nil {
 		return Counts{}, err
 	}
 	if file != r.File { // the interrupted Edit must not continue after this
