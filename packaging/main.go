@@ -4,8 +4,8 @@
 //	go run . OUT [OS/ARCH ...]
 //
 // It is a separate module, so that other builds do not need its dependencies. It builds from a clone of HEAD and uses
-// the commit's time. Uncommitted changes are left out, and the same commit with the same packages of Debian gives
-// the same files.
+// the commit's time. Uncommitted changes are left out, and the same commit with the same packages of Debian and the
+// same gzip gives the same files.
 package main
 
 import (
