@@ -167,7 +167,8 @@ func list(fsys vfs.FS, dir string, withAside bool) ([]file, error) {
 }
 
 // This function reads the next undelivered hints of a file, up to about the given number of bytes. The result "next" is the offset after
-// those hints. A damaged record is treated as the end of the file, because the following record cannot be located.
+// those hints. A damaged record is treated as the end of the file, because the following record cannot be located. A page that has only
+// the version record has no hints.
 func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64, err error) {
 	h, err := fsys.Open(path.Join(dir, f.name()))
 	if err != nil {
@@ -189,10 +190,10 @@ func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64
 			return nil, 0, err
 		}
 	}
-	for len(b) >= recordHead {
+	for first := at; len(b) >= recordHead; {
 		n := int64(recordHead) + int64(binary.LittleEndian.Uint32(b))
 		if n > int64(len(b)) {
-			if len(hints) == 0 {
+			if at == first { // the file ends within this record; any later record merely belongs to the next page
 				return nil, f.size, errDamaged
 			}
 			break

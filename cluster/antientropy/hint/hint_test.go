@@ -241,3 +241,22 @@ func TestNewerFile(t *testing.T) {
 		t.Errorf("%+v, %v", found, err)
 	}
 }
+
+// TestLargeFirstHint reads files whose first hint is larger than a page. In all formats but the first, a version record precedes it.
+func TestLargeFirstHint(t *testing.T) {
+	for _, v := range []format.Version{format.V1, format.Newest} {
+		b := appendRecord(appendRecord(appendHead(nil, v), 5, make([]byte, pageBytes)), 6, []byte("small"))
+		fsys, f := vfs.NewMem(), &file{host: target, size: int64(len(b))}
+		if err := vfs.WriteFile(fsys, f.name(), b); err != nil {
+			t.Fatal(err)
+		}
+		hints := 0
+		err := readFile(fsys, "", f, func(Body) error {
+			hints++
+			return nil
+		})
+		if hints != 2 || err != nil {
+			t.Errorf("format %d: %d hints, %v", v, hints, err)
+		}
+	}
+}
