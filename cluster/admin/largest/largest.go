@@ -12,7 +12,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -169,19 +168,7 @@ func (r ranking) add(other ranking) {
 // list returns at most "count" partitions of a table, the highest first.
 func (r ranking) list(t *schema.Table, count int) (out []admin.RankedPartition) {
 	for _, key := range slices.SortedFunc(maps.Keys(r), r.compare)[:min(len(r), count)] {
-		out = append(out, admin.RankedPartition{Key: keyText(t, []byte(key)), Figure: r[key]})
+		out = append(out, admin.RankedPartition{Key: request.KeyText(t, []byte(key)), Figure: r[key]})
 	}
 	return out
-}
-
-// keyText is like request.KeyText, but escapes the colons within the components of a composite key, so that no two keys look the same.
-func keyText(t *schema.Table, key []byte) string {
-	if len(t.PartitionKey) == 1 {
-		return request.KeyText(t, key)
-	}
-	var parts []string
-	for i, c := range t.PartitionKey {
-		parts = append(parts, strings.ReplaceAll(string(c.Type.AppendText(nil, request.KeyComponent(t, key, i))), ":", `\:`))
-	}
-	return strings.Join(parts, ":")
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -20,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/table"
@@ -147,7 +147,7 @@ func ParseKey(t *schema.Table, text string) ([]byte, error) {
 		}
 		return key, nil
 	}
-	parts := strings.Split(text, ":")
+	parts := request.SplitKeyText(text)
 	if len(parts) != len(t.PartitionKey) {
 		return nil, admin.Refused("the partition key of %s.%s has %d columns, with colons between them", t.Keyspace, t.Name, len(t.PartitionKey))
 	}
