@@ -15,7 +15,7 @@ import (
 // writes to system.log in that folder. The caller passes the error that has stopped the node, or nil, to "end", which logs it to the file.
 func openLog(out io.Writer, dir string) (log *slog.Logger, end func(error)) {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // unlike signal.Ignore, this does not pass on to scripts
-	queue := logqueue.New(out)
+	queue := logqueue.New(out, instance.NewLogHandler)
 	log, end = slog.New(instance.NewLogHandler(queue)), func(error) { queue.Close() }
 	if dir == "" {
 		return log, end
@@ -25,7 +25,7 @@ func openLog(out io.Writer, dir string) (log *slog.Logger, end func(error)) {
 		log.Warn("There is no system.log", slog.String("error", err.Error()))
 		return log, end
 	}
-	fileQueue := logqueue.New(file)
+	fileQueue := logqueue.New(file, instance.NewLogHandler)
 	return slog.New(instance.NewLogHandler(queue, fileQueue)), func(err error) {
 		if err != nil {
 			slog.New(instance.NewLogHandler(fileQueue)).Error(err.Error())

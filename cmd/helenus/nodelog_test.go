@@ -13,9 +13,7 @@ import (
 // TestLogReaderStopsNoNode starts and stops a node whose output is a pipe that is full, or that has no reader.
 func TestLogReaderStopsNoNode(t *testing.T) {
 	harness.Tier2(t)
-	if runtime.GOOS == "windows" {
-		t.Skip("Windows has neither deadlines for pipes nor signals")
-	}
+	harness.Need(t, harness.Unix, runtime.GOOS != "windows") // Windows has neither deadlines for pipes nor signals
 	for _, reader := range []string{"stalled", "ended"} {
 		t.Run(reader, func(t *testing.T) {
 			t.Parallel()

@@ -159,7 +159,7 @@ func unlessStopped(ctx context.Context, err error, log *slog.Logger) error {
 
 // banner prints in a few lines what was started and how to connect to it.
 func banner(cfg *config.Config, f *startFlags, native netip.AddrPort, operator, console string, took time.Duration) {
-	out := logqueue.New(os.Stdout) // the log may have filled the pipe
+	out := logqueue.New(os.Stdout, instance.NewLogHandler) // the log may have filled the pipe
 	data := "in memory, gone when the process ends"
 	if !f.Memory {
 		data = cfg.DataDir

@@ -1,10 +1,11 @@
-// Package logqueue keeps a node from waiting for whoever reads its log.
+// Package logqueue buffers a node's log output. A write to a pipe or a terminal blocks while the program at the other end does not read.
+// Without the buffer, each request that logs a line would then block too.
 package logqueue
 
 import (
 	"bytes"
-	"fmt"
 	"io"
+	"log/slog"
 	"sync"
 	"time"
 )
@@ -22,6 +23,8 @@ const (
 // loses none. Otherwise the lines are queued, and dropped once the queue is full. It is safe for concurrent use.
 type Queue struct {
 	out io.Writer
+	// direct writes to out without the queue. Only the goroutine that drains the queue uses it.
+	direct *slog.Logger
 
 	mu      sync.Mutex // guards the rest
 	lines   [][]byte
@@ -32,8 +35,10 @@ type Queue struct {
 	caughtUp chan struct{}
 }
 
-// New returns a queue for an output.
-func New(out io.Writer) *Queue { return &Queue{out: out} }
+// New returns a queue for an output. The queue reports dropped lines with a handler that "format" makes for that output.
+func New(out io.Writer, format func(...io.Writer) slog.Handler) *Queue {
+	return &Queue{out: out, direct: slog.New(format(out))}
+}
 
 // Write implements io.Writer. It returns no error, because there is no other log to report one in.
 func (q *Queue) Write(line []byte) (int, error) {
@@ -77,26 +82,25 @@ func (q *Queue) await(limit time.Duration) (written bool) {
 }
 
 func (q *Queue) drain() {
-	for lines := q.take(); len(lines) > 0; lines = q.take() {
+	for lines, dropped := q.take(); len(lines)+dropped > 0; lines, dropped = q.take() {
 		for _, line := range lines {
 			_, _ = q.out.Write(line) // see Write
+		}
+		if dropped > 0 {
+			q.direct.Warn("The log was not read in time, so lines were dropped", slog.Int("lines", dropped))
 		}
 	}
 }
 
-// take empties the queue. If it was empty, the output has caught up.
-func (q *Queue) take() [][]byte {
+// take empties the queue, and counts the lines that were dropped after the queued ones. If there are neither, the output has caught up.
+func (q *Queue) take() (lines [][]byte, dropped int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	lines := q.lines
-	if q.dropped > 0 {
-		lines = append(lines, fmt.Appendf(nil, "WARN  %s The log was not read in time, so lines were dropped lines=%d\n",
-			time.Now().Format("2006-01-02 15:04:05,000"), q.dropped))
-	}
+	lines, dropped = q.lines, q.dropped
 	q.lines, q.size, q.dropped = nil, 0, 0
-	if len(lines) == 0 {
+	if len(lines)+dropped == 0 {
 		close(q.caughtUp)
 		q.caughtUp, q.stalled = nil, false
 	}
-	return lines
+	return lines, dropped
 }

@@ -3,16 +3,19 @@ package logqueue
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
+func asText(out ...io.Writer) slog.Handler { return slog.NewTextHandler(out[0], nil) }
+
 func TestLineIsWrittenBeforeWriteReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		if fmt.Fprintln(New(&out), "last words"); out.String() != "last words\n" {
+		if fmt.Fprintln(New(&out, asText), "last words"); out.String() != "last words\n" {
 			t.Errorf("the output has %q", out.String())
 		}
 	})
@@ -22,7 +25,7 @@ func TestStalledReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const written = 50_000
 		r, w := io.Pipe()
-		q, began := New(w), time.Now()
+		q, began := New(w, asText), time.Now()
 		for i := range written {
 			fmt.Fprintf(q, "%099d\n", i)
 		}
