@@ -179,6 +179,8 @@ func invalidate(kind CacheKind) func(context.Context, Maintainer, Nothing) error
 // Import describes an import of SSTable folders into a table.
 type Import struct {
 	Directories []string `json:"directories"`
+	// Snapshot names a snapshot of the table that the node copies in, instead of Directories.
+	Snapshot string `json:"snapshot,omitempty"`
 	// KeepLevel and KeepRepaired preserve the SSTables' level and repair state.
 	KeepLevel    bool `json:"keep_level,omitempty"`
 	KeepRepaired bool `json:"keep_repaired,omitempty"`
@@ -219,7 +221,10 @@ func importTables(ctx context.Context, n Maintainer, a ImportArguments) (ImportR
 	if t == nil || t.Virtual {
 		return ImportResult{}, Argument(unknownTable, a.Keyspace, a.Table)
 	}
-	if len(a.Directories) == 0 && !a.Refresh {
+	if a.Snapshot != "" && (len(a.Directories) > 0 || a.Refresh) {
+		return ImportResult{}, Argument("import takes either a snapshot or directories")
+	}
+	if len(a.Directories) == 0 && a.Snapshot == "" && !a.Refresh {
 		return ImportResult{}, Argument("import requires keyspace, table name and directories")
 	}
 	return n.Import(ctx, a.Import, t)

@@ -122,8 +122,9 @@ func TestWhatIsRelayed(t *testing.T) {
 		"/v1/compact {}": true, `/v1/compact {"user_defined":true}`: false, `/v1/compact {"user_defined":true}}`: false,
 		`/v1/enableauditlog {"block":"false"}`: true, `/v1/enableauditlog {"archive_command":"x"}`: false,
 		`/v1/enablefullquerylog {"log_dir":"x"}`: false, "/nodes/third/v1/flush {}": false, "/console/query {}": false,
+		`/v1/import {"snapshot":"x"}`: true, `/v1/import {"snapshot":"x","directories":["y"]}`: false, `/v1/import {"refresh":true}`: false,
 	}
-	for name := range strings.FieldsSeq("drain stopdaemon disablebinary disablegossip scrub repair import decommission move removenode assassinate") {
+	for name := range strings.FieldsSeq("drain stopdaemon disablebinary disablegossip scrub decommission move removenode assassinate") {
 		cases["/v1/"+name+" {}"] = false
 	}
 	for request, want := range cases {

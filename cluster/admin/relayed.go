@@ -14,7 +14,7 @@ import (
 // heavyVerbs read or rewrite whole tables. They are relayed, and nodetool runs them on one group of nodes at a time.
 var heavyVerbs = []*Spec{
 	CleanupVerb.Spec, CompactVerb.Spec, ForceCompactVerb.Spec, GarbageCollectVerb.Spec, UpgradeSSTablesVerb.Spec, RecompressSSTablesVerb.Spec,
-	ReencryptVerb.Spec, VerifyVerb.Spec, RebuildIndexVerb.Spec,
+	ReencryptVerb.Spec, VerifyVerb.Spec, RebuildIndexVerb.Spec, RepairVerb.Spec, RebuildVerb.Spec,
 }
 
 // relayedReports change nothing. They are relayed, like all harmless verbs.
@@ -26,11 +26,11 @@ var relayedReports = []*Spec{
 
 // relayedChanges are the other verbs that are relayed. None of them takes a node out of service, or changes the ring.
 var relayedChanges = []*Spec{
-	FlushVerb.Spec, SnapshotVerb.Spec, ClearSnapshotVerb.Spec, HoldSnapshotVerb.Spec, NoteBackupVerb.Spec, RestoreVerb.Spec,
+	FlushVerb.Spec, SnapshotVerb.Spec, ClearSnapshotVerb.Spec, HoldSnapshotVerb.Spec, NoteBackupVerb.Spec, RestoreVerb.Spec, ImportVerb.Spec,
 
 	SetSettingVerb.Spec, SetTimeoutVerb.Spec, SetCompactionThroughputVerb.Spec, SetConcurrentCompactorsVerb.Spec, SetStreamThroughputVerb.Spec,
 	SetCompactionThresholdVerb.Spec, SetGuardrailsConfigVerb.Spec, SetTraceProbabilityVerb.Spec, SetLoggingLevelVerb.Spec,
-	EnableOldProtocolVersionsVerb.Spec, DisableOldProtocolVersionsVerb.Spec, EnableBinaryVerb.Spec,
+	EnableOldProtocolVersionsVerb.Spec, DisableOldProtocolVersionsVerb.Spec, EnableBinaryVerb.Spec, AcceptClockVerb.Spec,
 	EnableAutoCompactionVerb.Spec, DisableAutoCompactionVerb.Spec, StopVerb.Spec, PauseAutoRepairVerb.Spec, ResumeAutoRepairVerb.Spec,
 
 	EnableHandoffVerb.Spec, DisableHandoffVerb.Spec, PauseHandoffVerb.Spec, ResumeHandoffVerb.Spec, EnableHintsForDCVerb.Spec,
@@ -70,6 +70,9 @@ func mayNamePaths(v *Spec, body []byte) bool {
 	case CompactVerb.Spec:
 		var a CompactArguments
 		return json.Unmarshal(body, &a) != nil || a.UserDefined
+	case ImportVerb.Spec:
+		var a ImportArguments
+		return json.Unmarshal(body, &a) != nil || len(a.Directories) > 0 || a.Refresh
 	case EnableAuditLogVerb.Spec, EnableFullQueryLogVerb.Spec:
 		var o audit.Options
 		return json.Unmarshal(body, &o) != nil || o["log_dir"]+o["audit_logs_dir"]+o["archive_command"]+o[audit.AllowCommand] != ""

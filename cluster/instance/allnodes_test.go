@@ -160,6 +160,10 @@ func TestAllNodes(t *testing.T) {
 			t.Errorf("the snapshots are %q", tags)
 		}
 
+		expect("--all-nodes acceptclock", 0, allOK, "")
+		expect("--nodes 127.0.0.1,127.0.0.2 rebuild -ks system_traces", 0, "1 ok, 2 ok", "")
+		expect("--all-nodes repair --full -pr ks live", 0, allOK, "Running repair on 127.0.0.4\n")
+
 		rounds("[]", func(node int) {
 			if node == 5 {
 				_ = s.Nodes[4].Kill() // the rewrite fails
@@ -173,5 +177,58 @@ func TestAllNodes(t *testing.T) {
 		expect("--all-nodes version", 2, "1 ok, 2 ok, 3 ok, 4 ok, 5 failed, 6 ok", "failed: the node is down")
 		expect("--all-nodes --skip-down"+rewrite, 0, "1 ok, 2 ok, 3 ok, 4 ok, 5 skipped, 6 ok", "--nodes 127.0.0.5\n")
 		rounds("[[1 4] [2] [3 6]]", nil)
+	})
+}
+
+// TestImportOfSnapshotOnAllNodes undoes a TRUNCATE and a DROP on nodes that flush at different speeds, so that their snapshots have different names.
+func TestImportOfSnapshotOnAllNodes(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := site.Start(t, 2, "num_tokens: 4\nauto_repair: false", func(o *localring.Options) {
+			o.Hook = func(node int, op vfs.Op, name string) error {
+				if node == 2 && op == vfs.OpCreate && strings.Contains(name, "Data.db") {
+					time.Sleep(50 * time.Millisecond)
+				}
+				return nil
+			}
+		})
+		conn := s.Login("cassandra")
+		const create = "CREATE TABLE ks.t (k int PRIMARY KEY)"
+		s.Run(conn, "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", create)
+		// lose writes a number of new rows, runs the statement, and returns the name of the first node's snapshot.
+		written := 0
+		lose := func(rows int, statement string) string {
+			for range rows {
+				s.Run(conn, fmt.Sprintf("INSERT INTO ks.t (k) VALUES (%d)", written))
+				written++
+			}
+			s.Run(conn, statement)
+			time.Sleep(5 * time.Second)
+			kind := map[byte]string{'T': "truncated", 'D': "dropped"}[statement[0]]
+			return slices.Max(regexp.MustCompile(kind+`-\d+-t`).FindAllString(s.Tool(0, "listsnapshots"), -1))
+		}
+		expect := func(arguments string, code int, text string, rows int) {
+			t.Helper()
+			out, got := s.TryTool(0, "--all-nodes import "+arguments)
+			res, err := conn.Query("SELECT k FROM ks.t")
+			check(t, err)
+			if got != code || !strings.Contains(out, text) || rows >= 0 && len(res.Rows) != rows {
+				t.Fatalf("import %s exits with %d, and leaves %d rows:\n%s", arguments, got, len(res.Rows), out)
+			}
+		}
+		lose(100, "TRUNCATE ks.t")
+		time.Sleep(2 * time.Minute)
+		tag := lose(40, "TRUNCATE ks.t")
+		if strings.Contains(s.Tool(1, "listsnapshots"), tag) {
+			t.Fatal("the snapshots have the same name")
+		}
+		expect("--snapshot other ks t", 2, "has no snapshot other of ks.t", 0)
+		expect("ks t folder", 2, "paths and commands are not relayed", 0)
+		expect("--snapshot "+tag+" ks t", 0, "", 40)
+		expect("--snapshot "+tag+" ks t", 0, "", 40) // the snapshot is still whole
+		tag = lose(10, "DROP TABLE ks.t")
+		s.Run(conn, create)
+		expect("--snapshot "+tag+" ks t", 0, "", 50)
+		expect("--snapshot "+lose(10, "TRUNCATE ks.t")+" ks t", 2, "Several snapshots of this node fit", -1)
 	})
 }

@@ -68,6 +68,12 @@ func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table)
 	if !i.NoTokens {
 		o.Foreign = ops.opts.MoverData.Foreign(t)
 	}
+	if i.Snapshot != "" {
+		if i.Directories, err = ops.foldersToImport(t, i.Snapshot); err != nil {
+			return r, err
+		}
+		o.Copy = true
+	}
 	for _, dir := range i.Directories {
 		if info, err := ops.opts.FS.Stat(dir); err != nil || !info.Dir {
 			return r, admin.Refused("Directory %s does not exist", dir)
@@ -162,7 +168,7 @@ func (ops *Service) dropForeign(ctx context.Context, t *schema.Table) (advice st
 		var tag string
 		if tag, err = ops.opts.Store.KeepSnapshot(ctx, "imported-", "-"+t.Name, 0, t); err == nil {
 			advice = "The imported SSTables have rows of which this node is no replica. It removes them, and keeps them in a snapshot. " +
-				"To send them to their replicas, run: helenus sstable load --nodes HOST " + strings.Join(ops.snapshotFolders(t, tag), " ")
+				"To send them to their replicas, run: helenus sstable load --nodes HOST " + strings.Join(ops.snapshotFolders(path.Join(folder.Dir(ops.opts.Dir, t), folder.SnapshotsDir, tag)), " ")
 			ops.opts.Log.Warn(advice, slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
 			err = ops.opts.MoverData.Clean(ctx, []*schema.Table{t}, 0)
 		}
@@ -173,10 +179,10 @@ func (ops *Service) dropForeign(ctx context.Context, t *schema.Table) (advice st
 	return advice, ops.opts.Events.Note(tableevents.ImportSorted, brought, t.ID)
 }
 
-// snapshotFolders returns the absolute paths of the folders in which a snapshot of a table has SSTables.
-func (ops *Service) snapshotFolders(t *schema.Table, tag string) (dirs []string) {
+// snapshotFolders returns the absolute paths of the folders in which a snapshot of a table has SSTables, one for each data directory.
+func (ops *Service) snapshotFolders(snapshotDir string) (dirs []string) {
 	fsys := ops.opts.Disks.FS
-	for _, dir := range ops.opts.Disks.Places(path.Join(folder.Dir(ops.opts.Dir, t), folder.SnapshotsDir, tag)) {
+	for _, dir := range ops.opts.Disks.Places(snapshotDir) {
 		if found, _ := sstable.List(fsys, dir); len(found) > 0 { // a data directory without files of the table lacks the folder
 			full, _ := fsys.Abs(dir) // the relative path is of use too
 			dirs = append(dirs, cmp.Or(full, dir))

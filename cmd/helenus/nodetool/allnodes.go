@@ -108,7 +108,10 @@ func (cc *clusterCall) choose(ctx context.Context, global *parsed) error {
 			return wrongUse("--nodes: %s is not the address or the host id of a node", name)
 		}
 	}
-	if !cc.spec.Heavy() {
+	switch {
+	case cc.spec == admin.RepairVerb.Spec: // a repair makes all replicas work, so the racks do not keep two repairs apart
+		all.Groups = slices.Collect(slices.Chunk(everyNode, 1))
+	case !cc.spec.Heavy():
 		all.Groups = [][]admin.Target{everyNode}
 	}
 	for _, group := range all.Groups {

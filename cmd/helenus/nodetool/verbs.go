@@ -218,6 +218,7 @@ var verbs = joined(offeredVerbs(), tuningVerbs, maintenanceVerbs, authCacheVerbs
 		{names: []string{"-q", "--quick"}, help: "Do a quick import without verifying sstables or checking tokens"},
 		{names: []string{"-r", "--keep-repaired"}, help: "Keep any repaired information from the sstables"},
 		{names: []string{"--skip-dropped"}, help: "Import although the values of a column stay hidden, because it was dropped and added again"},
+		{names: []string{"--snapshot"}, value: "name", help: "Copy in the node's own snapshot of the table instead of directories; this works with --all-nodes"},
 		{names: []string{"-t", "--no-tokens"}, help: "Don't verify that all tokens in the new sstable are owned by the current node"},
 		{names: []string{"-v", "--no-verify"}, help: "Don't verify new sstables"},
 	}},
@@ -514,13 +515,13 @@ func (c *call) warnOfImport(r admin.ImportResult) {
 }
 
 func importTables(ctx context.Context, c *call) error {
-	if len(c.params) < 3 {
+	if len(c.params) < 2 || len(c.params) == 2 && c.value("--snapshot") == "" {
 		return wrongUse("import requires keyspace, table name and directories")
 	}
 	quick := c.has("-q")
 	r, done, err := ask(ctx, c, admin.ImportVerb, admin.ImportArguments{
 		Keyspace: c.params[0], Table: c.params[1], Import: admin.Import{
-			Directories: c.params[2:], KeepLevel: c.has("-l"), KeepRepaired: c.has("-r"), NoVerify: c.has("-v") || quick,
+			Directories: c.params[2:], Snapshot: c.value("--snapshot"), KeepLevel: c.has("-l"), KeepRepaired: c.has("-r"), NoVerify: c.has("-v") || quick,
 			NoTokens: c.has("-t") || quick, Extended: c.has("-e"), Copy: c.has("-p"), SkipDropped: c.has("--skip-dropped"),
 		},
 	})
@@ -535,10 +536,8 @@ func importTables(ctx context.Context, c *call) error {
 	}
 	if !done {
 		c.printf("Some directories failed to import, check server logs for details:\n")
-		for _, dir := range c.params[2:] {
-			if why, ok := r.Failed[dir]; ok {
-				c.printf("%s\n  %s\n", dir, why)
-			}
+		for _, dir := range slices.Sorted(maps.Keys(r.Failed)) {
+			c.printf("%s\n  %s\n", dir, r.Failed[dir])
 		}
 	}
 	return exitCode(exitUsage)
