@@ -20,8 +20,10 @@ func permissions(c *Cluster) []admin.Finding {
 		"Every client may do everything on %s.", "Set authorizer: CassandraAuthorizer beside logins, and restart each node.", "")
 }
 
+// addSecret has two rounds of restarts, because a node that requires the secret cannot talk to one that lacks it.
+const addSecret = "Restart each node with internode_secret_file and internode_secret_optional: true, and then once more without internode_secret_optional."
+
 func openPorts(c *Cluster) []admin.Finding {
 	return c.onNodes(func(f *Facts) bool { return f.OpenPort },
-		"Whoever reaches the port for nodes on %s can join, and read and change all data.",
-		"Restart each node with internode_secret_file and internode_secret_optional: true, and then once more without internode_secret_optional.", "")
+		"Whoever reaches the port for nodes on %s can join, and read and change all data.", addSecret, "")
 }

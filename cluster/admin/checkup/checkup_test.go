@@ -113,7 +113,7 @@ func TestFacts(t *testing.T) {
 			n.Facts.Stuck = []stuck.Write{{Kind: stuck.Hint, Table: "shop.orders", Key: "7", Cause: "no room"}}
 		}},
 		{"power-cuts", "commitlog_sync is periodic on n2", func(_ *Cluster, n *Node) { n.Facts.Settings["commitlog_sync"] = "periodic" }},
-		{"memory", "Raise its memory_limit by 4.0 GiB", func(_ *Cluster, n *Node) { n.Facts.MemoryLacking, n.Facts.MemoryRaise = 1<<30, 4<<30 }},
+		{"memory", "Raise its memory_limit by 4.5 GiB", func(_ *Cluster, n *Node) { n.Facts.MemoryLacking, n.Facts.MemoryRaise = 1<<30, 4<<30 }},
 		{"disk", "in memory", func(_ *Cluster, n *Node) { n.Facts.InMemory = true }},
 		{"disk", "512 MiB of 10 GiB free in /log", func(_ *Cluster, n *Node) { n.Facts.Disks[1].Free = 512 << 20 }},
 		{"disk", "shop.orders may need 101 GiB", func(_ *Cluster, n *Node) { n.Facts.LargestBytes = 101 << 30 }},
@@ -126,7 +126,7 @@ func TestFacts(t *testing.T) {
 		{"disk", `folders "backups"`, withDisk(40, DiskUse{Live: 1500 << 30, Snapshots: 400 << 30})},
 		{"disk", "Hints take 400 GiB", withDisk(40, DiskUse{Live: 1500 << 30, Hints: 400 << 30})},
 		{"disk", moreSpace, withDisk(40, DiskUse{Live: 1950 << 30, Freeable: 5 << 30})},
-		{"disk", "lacks up to 300 GiB to compact the SSTable /data/x-Data.db", withDisk(500, DiskUse{Oversized: "/data/x-Data.db", Missing: 300 << 30})},
+		{"disk", "lacks up to 338 GiB to compact the SSTable /data/x-Data.db", withDisk(500, DiskUse{Oversized: "/data/x-Data.db", Missing: 300 << 30})},
 		{"settings", "The version is 1 on n1 and n3; 2 on n2.", func(_ *Cluster, n *Node) { n.Facts.Version = "2" }},
 		{"settings", "cql_dialect is 5.0 on n1 and n3; 6.0 on n2.", func(_ *Cluster, n *Node) { n.Facts.Settings["cql_dialect"] = "6.0" }},
 		{"", "", func(_ *Cluster, n *Node) {

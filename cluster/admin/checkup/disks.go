@@ -34,16 +34,21 @@ type DiskUse struct {
 }
 
 // moreSpace is the advice for a disk that is full of data which the node needs.
-const moreSpace = "Enlarge the disk, add a data directory, or add a node and then run nodetool cleanup."
+const moreSpace = "Enlarge the disk, add a data directory, or add a node and then run nodetool --all-nodes cleanup."
 
 // disks reports the nodes whose disks are too full, and then says where the bytes of each node are.
 func disks(c *Cluster) []admin.Finding {
 	found := c.onNodes(func(f *Facts) bool { return f.InMemory },
-		"The data on %s are in memory, and end with the process.", "Start the nodes with --data-dir.", "")
+		"The data on %s are in memory, and end with the process.",
+		"A restart would lose them. So add nodes that have --data-dir, and then decommission these. On a single node, save the tables with helenus unload.", "")
 	var figures []admin.Finding
 	for _, n := range c.answered() {
 		f, u := n.Facts, n.Facts.Use
-		fix, command := u.advice()
+		var command string
+		fix, verb := u.advice()
+		if verb != "" {
+			command = "nodetool --nodes " + n.HostID + " " + verb
+		}
 		if i := slices.IndexFunc(f.Disks, f.nearlyFull); i >= 0 {
 			d := f.Disks[i]
 			found = append(found, unsafe(fmt.Sprintf("Node %s has %s of %s free in %s.", n.Address, size(d.Free), size(d.Total), d.Dir), fix, command))
@@ -54,7 +59,7 @@ func disks(c *Cluster) []admin.Finding {
 			continue
 		}
 		if u.Oversized != "" {
-			found = append(found, unsafe(fmt.Sprintf("Node %s lacks up to %s to compact the SSTable %s.", n.Address, size(u.Missing), u.Oversized),
+			found = append(found, unsafe(fmt.Sprintf("Node %s lacks up to %s to compact the SSTable %s.", n.Address, ampleSize(u.Missing), u.Oversized),
 				"Free that much space, or add a data directory for a while. The node then divides the SSTable by itself.", ""))
 		}
 		figures = append(figures, admin.Finding{Verdict: admin.Safe, Problem: fmt.Sprintf(
@@ -73,10 +78,11 @@ func (f *Facts) nearlyFull(d Disk) bool {
 	return free < min(d.Total/lowShare, lowBytes)
 }
 
-// advice says how to get space on a full disk, beginning with the largest part that is not live data. The receiver may be nil.
-func (u *DiskUse) advice() (fix, command string) {
+// advice says how to get space on a full disk, beginning with the largest part that is not live data. The result "verb" is a command of
+// nodetool for that node, or "". The receiver may be nil.
+func (u *DiskUse) advice() (fix, verb string) {
 	if u == nil {
-		return "Enlarge the disk, add a node, or clear the snapshots that you no longer need.", "nodetool listsnapshots"
+		return "Enlarge the disk, add a node, or clear the snapshots that you no longer need.", "listsnapshots"
 	}
 	most := max(u.Snapshots, u.Freeable, u.Hints)
 	switch {
@@ -85,9 +91,9 @@ func (u *DiskUse) advice() (fix, command string) {
 	case most == u.Snapshots && u.LargestSnapshot == "":
 		return fmt.Sprintf("Snapshots and incremental backups keep %s. Move the files in the tables' folders \"backups\" to another disk.", size(most)), ""
 	case most == u.Snapshots:
-		return fmt.Sprintf("Snapshots keep %s, and the largest is %q. Clear those that you no longer need.", size(most), u.LargestSnapshot), "nodetool listsnapshots"
+		return fmt.Sprintf("Snapshots keep %s, and the largest is %q. Clear those that you no longer need.", size(most), u.LargestSnapshot), "listsnapshots"
 	case most == u.Freeable:
-		return fmt.Sprintf("A compaction can free about %s. Check that automatic compaction is on, or compact now.", size(most)), "nodetool compact"
+		return fmt.Sprintf("A compaction can free about %s. Check that automatic compaction is on, or compact now.", size(most)), "compact"
 	}
-	return fmt.Sprintf("Hints take %s. Start the nodes that are down, or remove them.", size(most)), "nodetool listpendinghints"
+	return fmt.Sprintf("Hints take %s. Start the nodes that are down, or remove them.", size(most)), "listpendinghints"
 }

@@ -17,10 +17,10 @@ func usesEncryption(c *Cluster) bool {
 func encryption(c *Cluster) []admin.Finding {
 	return slices.Concat(
 		c.onNodes(func(f *Facts) bool { return f.Encryption.Key == "" && !f.InMemory },
-			"New files are plain on %s, although other nodes encrypt theirs.", "Give each node a key in encryption_at_rest.", "nodetool reloadencryption"),
+			"New files are plain on %s, although other nodes encrypt theirs.", "Give each node a key in encryption_at_rest.", "nodetool --all-nodes reloadencryption"),
 		c.onNodes(func(f *Facts) bool { return f.Encryption.Plain > 0 },
-			"Some files are still plain on %s.", "Rewrite them on each node, and remove the snapshots from before the encryption.", "nodetool reencrypt"),
+			"Some files are still plain on %s.", "Rewrite them, and remove the snapshots from before the encryption.", "nodetool --all-nodes reencrypt"),
 		c.onNodes(func(f *Facts) bool { return f.PlainTraffic },
-			"Rows can reach or leave %s unencrypted, on their way between nodes.", "Set internode_secret_file, or internode_encryption: all, on each node.", ""),
+			"Rows can reach or leave %s unencrypted, on their way between nodes.", addSecret, ""),
 	)
 }

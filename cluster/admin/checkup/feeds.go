@@ -16,23 +16,22 @@ const lateFeed = time.Minute
 // feeds leaves out the reasons and the errors, because they may name the key of a row.
 func feeds(c *Cluster) (out []admin.Finding) {
 	for _, f := range c.Feeds {
-		add := func(problem, fix, command string) {
-			out = append(out, admin.Finding{Verdict: admin.Unsafe, Problem: "The change feed " + f.Name + " " + problem + ".", Fix: fix, Command: command})
-		}
+		subject := "The change feed " + f.Name
 		switch lag := time.Duration(f.LagMS) * time.Millisecond; {
 		case f.State != "running":
-			add("is in the state "+f.State, "See why. Then resume the feed, or drop it.", "nodetool feeds")
+			out = append(out, unsafe(subject+" is in the state "+f.State+".", "See why. Then resume the feed, or drop it.", "nodetool feeds"))
 		case f.Error != "":
-			add("meets an error", "Remove the cause. The feed then goes on by itself.", "nodetool feeds")
+			out = append(out, unsafe(subject+" meets an error.", "Remove the cause. The feed then goes on by itself.", "nodetool feeds"))
 		case lag > lateFeed && f.Scans == 0:
-			add(fmt.Sprint("is behind by ", lag.Round(time.Second)), "See that its consumer runs, and that all nodes are up.", "nodetool feeds")
+			out = append(out, unsafe(fmt.Sprintf("%s is behind by %v.", subject, lag.Round(time.Second)),
+				"See that its consumer runs, and that all nodes are up.", "nodetool feeds"))
 		}
 		if f.Warning != "" {
-			add("warns: "+f.Warning, "Do what the warning says. It stays until then.", "nodetool feeds")
+			out = append(out, unsafe(subject+" warns: "+f.Warning+".", "Do what the warning says. It stays until then.", "nodetool feeds"))
 		}
 		if f.Unchecked != "" {
 			out = append(out, admin.Finding{
-				Verdict: admin.Unknown, Problem: "The change feed " + f.Name + " cannot tell whether its topics keep old rows.",
+				Verdict: admin.Unknown, Problem: subject + " cannot tell whether its topics keep old rows.",
 				Fix: "Allow its Kafka user the operation DescribeConfigs on the topics.", Command: "nodetool feeds",
 			})
 		}

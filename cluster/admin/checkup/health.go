@@ -38,7 +38,8 @@ func clocks(c *Cluster) (found []admin.Finding) {
 	const fix = "Keep all clocks right with NTP."
 	for _, n := range c.answered() {
 		if n.Facts.Clock != "" {
-			found = append(found, unsafe(fmt.Sprintf("Node %s says: %s", n.Address, n.Facts.Clock), fix, ""))
+			found = append(found, unsafe(fmt.Sprintf("Node %s says: %s", n.Address, n.Facts.Clock),
+				fix+" If the warning stays although all clocks are right, run nodetool --all-nodes acceptclock.", ""))
 		}
 	}
 	if len(found) > 0 {
@@ -54,7 +55,7 @@ func clocks(c *Cluster) (found []admin.Finding) {
 
 func repairs(c *Cluster) []admin.Finding {
 	found := c.onNodes(func(f *Facts) bool { return f.Schedule == "paused" },
-		"Scheduled repairs are paused on %s.", "Resume the schedule on each of these nodes.", "nodetool resumeautorepair")
+		"Scheduled repairs are paused on %s.", "Resume the schedule.", "nodetool --all-nodes resumeautorepair")
 	var late []string
 	for _, n := range c.answered() {
 		late = append(late, n.Facts.Unrepaired...)
@@ -63,11 +64,12 @@ func repairs(c *Cluster) []admin.Finding {
 		return found
 	}
 	slices.Sort(late)
-	fix := "Bring all replicas up, and repair on each node. nodetool autorepairstatus tells why a repair has failed."
+	fix := "Bring all replicas up, and repair now. nodetool autorepairstatus tells why a repair has failed."
 	if slices.ContainsFunc(c.answered(), func(n Node) bool { return n.Facts.Schedule == "off" && len(n.Facts.Unrepaired) > 0 }) {
-		fix = "Set auto_repair: true, or repair on each node within gc_grace_seconds."
+		fix = "Set auto_repair: true, or repair within gc_grace_seconds."
 	}
-	return append(found, unsafe(fmt.Sprintf("Ranges of %s were not repaired in time, so their replicas may differ.", inWords(slices.Compact(late))), fix, "nodetool repair --full"))
+	return append(found, unsafe(fmt.Sprintf("Ranges of %s were not repaired in time, so their replicas may differ.", inWords(slices.Compact(late))),
+		fix, "nodetool --all-nodes repair --full -pr"))
 }
 
 func stuckWrites(c *Cluster) (found []admin.Finding) {
@@ -84,10 +86,14 @@ func memory(c *Cluster) (found []admin.Finding) {
 		if f := n.Facts; f.MemoryLacking > 0 {
 			found = append(found, unsafe(
 				fmt.Sprintf("Node %s lacks %s for the filters and summaries of its SSTables, so reads go to the disk more often.", n.Address, size(f.MemoryLacking)),
-				fmt.Sprintf("Raise its memory_limit by %s, or add nodes. A higher bloom_filter_fp_chance makes new filters smaller.", size(f.MemoryRaise)), ""))
+				fmt.Sprintf("Raise its memory_limit by %s, or add nodes. A higher bloom_filter_fp_chance makes new filters smaller.", ampleSize(f.MemoryRaise)), ""))
 		}
 	}
 	return found
 }
 
 func size(bytes int64) string { return humanize.IBytes(uint64(max(bytes, 0))) }
+
+// ampleSize formats an amount that the operator must add. It adds an eighth, because the printed size may be rounded down, and because a
+// node keeps a twentieth of added disk space free.
+func ampleSize(bytes int64) string { return size(bytes + bytes/8) }

@@ -17,7 +17,7 @@ func namesakes(c *Cluster) (found []admin.Finding) {
 	slices.Sort(problems)
 	for _, problem := range slices.Compact(problems) {
 		witnesses := sliceutil.Filter(c.answered(), func(n Node) bool { return slices.Contains(n.Facts.Namesakes, problem) })
-		found = append(found, unsafe(fmt.Sprintf("%s That is reported by %s.", problem, inWords(addresses(witnesses))), c.NamesakeAdvice, ""))
+		found = append(found, unsafe(fmt.Sprintf("%s It was seen by %s.", problem, inWords(addresses(witnesses))), c.NamesakeAdvice, ""))
 	}
 	return found
 }

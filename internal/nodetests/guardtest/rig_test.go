@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/localring"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/internal/dialer"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
 	"github.com/helenusdb/helenus/storage/smallfile"
@@ -51,12 +52,13 @@ type machine struct {
 	t          *testing.T
 	host, conf string
 	disk       *vfs.Mem
+	dial       dialer.Func
 	run        *localring.Process
 	log        site.Log
 }
 
 func newMachine(t *testing.T, number int) *machine {
-	m := &machine{t: t, host: localring.Host(number), conf: filepath.Join(t.TempDir(), "cassandra.yaml"), disk: vfs.NewMem()}
+	m := &machine{t: t, host: localring.Host(number), conf: filepath.Join(t.TempDir(), "cassandra.yaml"), disk: vfs.NewMem(), dial: harness.Dialer(t)}
 	t.Cleanup(m.kill)
 	return m
 }
@@ -68,10 +70,10 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// try starts the node with the address of a seed, and returns when it serves clients.
-func (m *machine) try(seed *machine, s settings) error {
+// configure reads the file and the variables of a start.
+func (m *machine) configure(seed *machine, s settings) *config.Config {
 	m.t.Helper()
-	cfg, network := config.Default(), harness.Network(m.t)
+	cfg := config.Default()
 	if s.file != "" {
 		must(m.t, os.WriteFile(m.conf, []byte(s.file), 0o600))
 		_, err := cfg.Load(m.conf, true)
@@ -84,7 +86,14 @@ func (m *machine) try(seed *machine, s settings) error {
 	must(m.t, cfg.ResolveLogins())
 	cfg.RPCAddress, cfg.ListenAddress, cfg.Seeds = m.host, m.host, []string{seed.host}
 	cfg.NumTokens, cfg.AdminForAllUsers, cfg.History = 2, true, false
-	run := localring.NewProcess(network.Dial)
+	return cfg
+}
+
+// try starts the node with the address of a seed, and returns when it serves clients.
+func (m *machine) try(seed *machine, s settings) error {
+	m.t.Helper()
+	cfg, network := m.configure(seed, s), harness.Network(m.t)
+	run := localring.NewProcess(m.dial)
 	o := &instance.Options{Memory: true, FS: m.disk, AdminAddress: m.host, AdminPort: admin.DefaultPort}
 	o.Listen = func(address string) (net.Listener, error) {
 		l, err := network.Listen(address)
