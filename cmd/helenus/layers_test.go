@@ -98,7 +98,7 @@ var allowedImports = map[string]string{
 	"cluster/internal/internode": "cluster/messaging cluster/peers/gossip cluster/requests/coordinator cluster/ring cql",
 	"cluster/internal/lifetime":  "internal/workers",
 	"cluster/internal/localdata": "cluster/admin cluster/admin/system cluster/internal/needs cluster/internal/ringview cluster/metadata " +
-		"cluster/peers/clock cql cql/schema storage storage/compaction storage/snapshot storage/table storage/vfs",
+		"cluster/peers/clock cql cql/schema storage storage/compaction storage/snapshot storage/request storage/table storage/vfs",
 	"cluster/internal/loop":  "cluster/messaging",
 	"cluster/internal/needs": "",
 	"cluster/internal/ringview": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/internal/needs " +
