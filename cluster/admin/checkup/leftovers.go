@@ -3,9 +3,9 @@ package checkup
 import (
 	"fmt"
 	"path"
-	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/internal/shellword"
 )
 
 const leftoverCheck = "unused-files"
@@ -53,7 +53,7 @@ func (x *Leftover) finding(node string) admin.Finding {
 	case LeftSnapshot:
 		f.Problem = fmt.Sprintf("Node %s has a snapshot without manifest.json, which may be incomplete: %s.", node, files)
 		f.Fix = "Unless you have put those files there, clear the snapshot on that node."
-		f.Command = fmt.Sprintf("nodetool clearsnapshot -t %s %s", shellWord(path.Base(x.Dir)), x.Keyspace)
+		f.Command = fmt.Sprintf("nodetool clearsnapshot -t %s %s", shellword.Quote(path.Base(x.Dir)), x.Keyspace)
 	default:
 		f.Problem = fmt.Sprintf("Node %s has set aside SSTables that it does not use: %s.", node, files)
 		f.Fix = "Delete the folder, because it can hold rows that were deleted since. If you have copied them in and want their rows, "
@@ -61,16 +61,7 @@ func (x *Leftover) finding(node string) admin.Finding {
 			f.Fix += "create the table again, and "
 		}
 		f.Fix += "load them on that node."
-		f.Command = fmt.Sprintf("nodetool import %s %s %s", x.Keyspace, x.Table, shellWord(x.Dir))
+		f.Command = fmt.Sprintf("nodetool import %s %s %s", x.Keyspace, x.Table, shellword.Quote(x.Dir))
 	}
 	return f
-}
-
-// shellWord quotes a name for a command line, unless it needs no quotes.
-func shellWord(name string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+./:,"
-	if strings.Trim(name, plain) == "" {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }

@@ -3,6 +3,8 @@ package checkup
 import (
 	"fmt"
 	"strings"
+
+	"github.com/helenusdb/helenus/internal/shellword"
 )
 
 // onNewMachine ends the advice to run the result of startCommand.
@@ -11,5 +13,5 @@ const onNewMachine = "with an empty data folder, its own addresses and the setti
 // startCommand returns the command that starts a new member of the cluster.
 func (c *Cluster) startCommand(dc, rack string) string {
 	seeds := addresses(c.answered())
-	return fmt.Sprintf("helenus start --seeds %s --dc %s --rack %s", shellWord(strings.Join(seeds[:min(len(seeds), enough)], ",")), shellWord(dc), shellWord(rack))
+	return fmt.Sprintf("helenus start --seeds %s --dc %s --rack %s", shellword.Quote(strings.Join(seeds[:min(len(seeds), enough)], ",")), shellword.Quote(dc), shellword.Quote(rack))
 }
