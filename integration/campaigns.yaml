@@ -103,6 +103,13 @@ campaigns:
     seeds: 10000
     tests: [storage TestViewsEqualTheirTable]
 
+  - name: view-doubts
+    shows: With any ties, writes below purged tombstones and early purges, a view differs only after a write has asked for its check.
+    takes: 3 minutes
+    schedule: nightly
+    seeds: 3000
+    tests: [storage TestNoViewDiffersUnnoticed]
+
   - name: view-checks
     shows: In histories beyond the limits of views, a comparison finds each difference, and a rebuild removes it.
     takes: 10 minutes

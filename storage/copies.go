@@ -97,9 +97,9 @@ func (cs TableCopies) PutBack(ctx context.Context, e *Engine, tables []schema.UU
 		c := cs[st.ID]
 		for _, m := range c.mutations {
 			m.Table = st.Schema()
-			err := e.applyDerived([]request.Mutation{m}, nil, nil)
+			err := e.viewWrites.applyDerived([]request.Mutation{m}, nil, nil)
 			if full, ok := errors.AsType[*cql.Error](err); ok && full.Code == cql.CodeOverloaded {
-				err = errors.Join(e.Flush(ctx), e.applyDerived([]request.Mutation{m}, nil, nil))
+				err = errors.Join(e.Flush(ctx), e.viewWrites.applyDerived([]request.Mutation{m}, nil, nil))
 			}
 			if err != nil {
 				return err

@@ -3,15 +3,14 @@ package storage
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/internal/materialized"
-	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -23,6 +22,7 @@ type viewHost struct {
 	tables   *table.Set
 	reader   *reading.Reader
 	opts     *Options
+	hooks    *atomic.Pointer[Hooks]
 	route    ViewRouter
 	derivers sync.Pool
 }
@@ -167,6 +167,7 @@ func (d *deriver) partition(st *table.Store, ms []request.Mutation) error {
 		return nil
 	}
 	key, tok := ms[0].Key, ms[0].Token
+	purged := d.purgeMark(v.Layout.Table)
 	var err error
 	d.withStored(st, v, key, wanted, func(_ *row.Scratch, src row.Source) {
 		stored := src.Next()
@@ -174,7 +175,7 @@ func (d *deriver) partition(st *table.Store, ms []request.Mutation) error {
 			return
 		}
 		err = d.written.Compare(stored, func(before, after *row.Row) error {
-			return d.row(tok, materialized.Change{Key: key, Layout: v.Layout, Before: before, After: after, Deleted: after.Deletion})
+			return d.row(tok, materialized.Change{Key: key, Layout: v.Layout, Before: before, After: after, Deleted: after.Deletion, Purged: purged})
 		})
 	})
 	if err != nil {
@@ -182,6 +183,14 @@ func (d *deriver) partition(st *table.Store, ms []request.Mutation) error {
 	}
 	d.routePending(tok)
 	return nil
+}
+
+// purgeMark calls the PurgeMark hook.
+func (h *viewHost) purgeMark(base *schema.Table) int64 {
+	if mark := h.hooks.Load().PurgeMark; mark != nil {
+		return mark(base)
+	}
+	return row.NoTimestamp
 }
 
 // row computes the view updates for a row of the base partition with the given token. It writes the updates once they are too large to
@@ -220,67 +229,6 @@ func (d *deriver) write() error {
 	err := d.step(d.out, d.then)
 	d.out, d.then, d.bytes = nil, nil, 0
 	return err
-}
-
-// withLeftovers returns the mutations together with the deletions of the cells that they must not uncover (see materialized.Leftovers).
-// The parameter "current" says that the mutations describe the base rows as they are now.
-func (h *viewHost) withLeftovers(ms []request.Mutation, current bool) []request.Mutation {
-	out := slices.Clip(ms)
-	for i := range ms {
-		if ms[i].Entering {
-			out = h.appendLeftovers(out, &ms[i], current)
-		}
-	}
-	return out
-}
-
-// appendLeftovers appends the deletion of the cells that an entering row must not uncover, if there are any. It ignores errors of the read,
-// which reports damage by itself, because a damaged view must not stop the writes to its table.
-func (h *viewHost) appendLeftovers(dst []request.Mutation, m *request.Mutation, current bool) []request.Mutation {
-	st := h.tables.Serving(m.Table)
-	if st == nil || !m.Table.IsStrict() {
-		return dst
-	}
-	v := st.Acquire()
-	defer v.Release()
-	var entering row.Row
-	if m.EachRow(&entering, func([]byte) {}) != nil {
-		return dst
-	}
-	var tombstones []row.Cell
-	h.withStored(st, v, m.Key, []row.Slice{materialized.SliceOf(&entering)}, func(scratch *row.Scratch, src row.Source) {
-		it := merge.RowsIn(context.Background(), scratch, v.Layout, src)
-		if !it.NextPartition() {
-			return
-		}
-		stored, now := it.NextRow(), h.opts.now().Unix()
-		if stored != nil && materialized.LeftAt(stored, now) < h.trustedBefore(m.Table.View.Base, now, current) {
-			tombstones = materialized.Leftovers(v.Layout, stored, &entering, now, h.opts.latest().Unix())
-		}
-	})
-	if len(tombstones) == 0 {
-		return dst
-	}
-	var b request.Builder
-	b.Reset(m.Table, m.Key, m.Token)
-	b.Row(entering.Clustering)
-	for _, c := range tombstones {
-		b.Cell(c)
-	}
-	return append(dst, b.Mutation())
-}
-
-// trustedBefore returns a time in Unix seconds. If a row has left a view before that time, then each cell that the returning row lacks was
-// deleted from the base table. A more recent cell may instead be missing because the base replica has not received it yet.
-func (h *viewHost) trustedBefore(base schema.UUID, now int64, current bool) int64 {
-	st := h.tables.Get(base)
-	if st == nil {
-		return 0
-	}
-	if limit := h.opts.Compaction.PurgeLimit; current && (limit == nil || !limit(st.Schema()).Shared) {
-		return row.NoLocal
-	}
-	return now - int64(st.Schema().Options.GCGraceSeconds)
 }
 
 // maxDerived is the approximate limit, in bytes, for the view updates in one commit log record.

@@ -62,28 +62,28 @@ type Commit = commitlog.Commit
 
 // Engine stores the tables of one node. All methods are safe for concurrent use, except Replay and Close.
 type Engine struct {
-	opts      Options
-	dir       string // "" for an in-memory engine
-	bg        *background.Group
-	root      *folder.Root
-	manifest  *manifest.Manifest // nil for an in-memory engine
-	runs      manifest.RunJournal
-	ttls      manifest.TTLs
-	history   *manifest.History // nil for an in-memory engine
-	tables    *table.Set
-	indexer   *indexing.Indexer
-	pruner    *pruning.Pruner
-	reader    *reading.Reader
-	transfers *transfer.Service
-	snapshots *snapshot.Keeper
-	saver     *savedcache.Saver
-	archiver  *archive.Archiver // nil without Options.Archive, and before Replay
-	throttle  writeThrottle
-	postponed postponedWrites
-	samplers  sampler.Set
-	views     viewHost
-	intents   *intent.Log
-	limits    maintenance
+	opts       Options
+	dir        string // "" for an in-memory engine
+	bg         *background.Group
+	root       *folder.Root
+	manifest   *manifest.Manifest // nil for an in-memory engine
+	runs       manifest.RunJournal
+	ttls       manifest.TTLs
+	history    *manifest.History // nil for an in-memory engine
+	tables     *table.Set
+	indexer    *indexing.Indexer
+	pruner     *pruning.Pruner
+	reader     *reading.Reader
+	transfers  *transfer.Service
+	snapshots  *snapshot.Keeper
+	saver      *savedcache.Saver
+	archiver   *archive.Archiver // nil without Options.Archive, and before Replay
+	throttle   writeThrottle
+	postponed  postponedWrites
+	samplers   sampler.Set
+	views      viewHost
+	viewWrites viewWrites
+	limits     maintenance
 
 	logDir  string             // folder of the commit log
 	lock    io.Closer          // lock on the folder; nil for an in-memory engine
@@ -113,9 +113,6 @@ type Engine struct {
 	wakeCleaner chan struct{} // capacity 1
 
 	locks [1024]longlock.Disk // partition locks, by hash (LockPartition)
-	// These are the partition locks for writes to tables with materialized views. They are separate from Engine.locks, because the caller
-	// of such a write may already hold a lock from Engine.locks.
-	bases [256]longlock.Disk
 	// This mutex serialises SetSchema and Truncate, and guards the fields below. It is taken before the locks of table.Set.
 	change longlock.Disk
 	// This field records the latest schema. During Replay it holds the schema of the node's previous run, or nil if that is unknown.
@@ -202,8 +199,8 @@ func (e *Engine) assemble() {
 		Apply: e.Apply, SyncLog: e.syncLog, Flush: e.Flush, Bringing: e.bringing, UnlessTruncated: e.unlessTruncated, Steady: e.steady, MemoryBytes: e.MemoryBytes,
 		RebuildIndexes: e.rebuildIndexes, Partitioner: o.Partitioner, ColumnIndexSize: o.ColumnIndexSize, Columns: &e.columns,
 	})
-	e.views = viewHost{tables: e.tables, reader: e.reader, opts: o, route: e.route}
-	e.intents = &intent.Log{FS: o.FS, Dir: e.dir, Truncated: e.truncated}
+	e.views = viewHost{tables: e.tables, reader: e.reader, opts: o, hooks: &e.hooks, route: e.route}
+	e.viewWrites = viewWrites{viewHost: &e.views, engine: e, bg: e.bg, intents: &intent.Log{FS: o.FS, Dir: e.dir, Truncated: e.truncated}}
 	links := throttle.New(int64(o.Tuning.Get(tuning.SnapshotLinks)))
 	o.Tuning.Watch(tuning.SnapshotLinks, func(rate int) { links.SetRate(int64(rate)) })
 	e.snapshots = &snapshot.Keeper{Root: e.root, Tables: e.tables, Partitioner: o.Partitioner, Links: links, Flush: e.Flush}

@@ -36,6 +36,11 @@ type Hooks struct {
 	// write timestamps. It is also called before SSTables arrive whose tombstones are so old that their other copies may be purged. The
 	// hook may write. If it fails, nothing is purged.
 	Purging func(table *schema.Table, timestamp int64) error
+	// PurgeMark returns the highest timestamp that Purging has got for a table, also in earlier runs, or row.NoTimestamp. Each write to a
+	// table with views calls it.
+	PurgeMark func(table *schema.Table) int64
+	// DoubtView is called before the engine writes an update after which a materialized view may differ from its base table.
+	DoubtView func(view *schema.Table)
 	// Delayed reports whether a decided write, such as a hint, needs a call of Pin with the given time.
 	Delayed func(table *schema.Table, from int64) bool
 	// Admit returns an error if a table must not import data at the node's start. That data is what an operator has put in place

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"path"
 	"slices"
@@ -34,6 +35,9 @@ func TestViewsEqualTheirTable(t *testing.T) {
 			steps[h.step()]++
 			h.check(h.e)
 		}
+		if len(h.doubted) > 0 {
+			t.Fatalf("%s\nThe engine has asked for a check of a right view", strings.Join(h.log, "\n"))
+		}
 		if h.archived {
 			steps["restore"]++
 			h.restore()
@@ -43,6 +47,38 @@ func TestViewsEqualTheirTable(t *testing.T) {
 	}
 	t.Logf("%d histories with the steps %v", histories, steps)
 }
+
+// TestNoViewDiffersUnnoticed draws unruly histories. A view may differ from its table only if the engine has asked for a check of that view.
+func TestNoViewDiffersUnnoticed(t *testing.T) {
+	histories, doubted, differed := 0, 0, 0
+	for seed := range harness.Seeds(t, harness.ByTier(10, 40, 1000)) {
+		h := newViewHistory(t, seed, true)
+		wrong := map[*schema.Table]bool{}
+		for range 60 {
+			h.step()
+			for _, v := range h.base.Views {
+				if wrong[v] || needsOrder(v) {
+					continue
+				}
+				text := h.difference(h.e, v)
+				if text == "" {
+					continue
+				}
+				if wrong[v] = true; !h.doubted[v.ID] {
+					t.Fatalf("%s\n%s", strings.Join(h.log, "\n"), text)
+				}
+			}
+		}
+		errorsOf(t, h.e.Close())
+		histories++
+		doubted += min(len(h.doubted), 1)
+		differed += min(len(wrong), 1)
+	}
+	t.Logf("%d histories, of which %d have asked for a check, and %d have had a difference", histories, doubted, differed)
+}
+
+// needsOrder reports whether a view is exact only if the timestamps of each row ascend.
+func needsOrder(view *schema.Table) bool { return !view.View.All && !view.IsStrict() }
 
 // The columns of the table in a viewHistory, after p and c.
 const (
@@ -64,17 +100,24 @@ type viewHistory struct {
 	log    []string
 
 	// In a shuffled history, timestamps tie and go back by up to three seconds. The other flags describe the engine.
-	shuffled, crowded, archived bool
-	// An unruly history also takes the steps that the manual lists as limits of views.
+	shuffled, crowded, archived, replicated bool
+	// An unruly history also takes the steps that the manual lists as limits of views. It is always shuffled, and never crowded.
 	unruly        bool
 	maxDerived    int
 	rows          int // in a partition
 	start, writes int64
 	now           atomic.Int64
+	// single, unless 0, is a timestamp that only one write has used, in the second singleAt.
+	single, singleAt int64
+
+	// doubted has the views for which the engine has asked for a check.
+	doubted map[schema.UUID]bool
+	// purged is the highest timestamp of the table's purged tombstones.
+	purged atomic.Int64
 
 	// strike, unless nil, is called before view updates are routed.
 	strike   atomic.Pointer[func()]
-	mu       sync.Mutex // guards segments
+	mu       sync.Mutex // guards segments, and changes of doubted and purged
 	segments []string
 }
 
@@ -82,7 +125,11 @@ func newViewHistory(t *testing.T, seed uint64, unruly bool) *viewHistory {
 	r := rand.New(rand.NewPCG(seed, 0))
 	h := &viewHistory{t: t, r: r, fs: vfs.NewMem(), start: 1_700_000_000, shuffled: r.IntN(2) == 0, crowded: r.IntN(4) == 0,
 		archived: r.IntN(4) == 0, maxDerived: []int{0, 1, 100}[r.IntN(3)], rows: 1 + r.IntN(4)}
-	h.unruly = unruly
+	h.unruly, h.doubted = unruly, map[schema.UUID]bool{}
+	if unruly {
+		h.shuffled, h.crowded, h.replicated = true, false, r.IntN(3) == 0
+	}
+	h.purged.Store(row.NoTimestamp)
 	h.now.Store(h.start)
 	number := func(name string) col { return col{name, schema.Regular, types.TInt, false} }
 	b := newTable("base", col{"p", schema.PartitionKey, types.TInt, false}, col{"c", schema.Clustering, types.TInt, r.IntN(2) == 0},
@@ -116,6 +163,9 @@ func (h *viewHistory) open() {
 		o.Compaction.Paused = false
 		o.scaled = scaledDisk{leastStripe: 64, space: func() (compaction.Space, error) { return compaction.Space{Total: 4 * volume, Refusing: true}, nil }}
 	}
+	if h.replicated {
+		o.Compaction.PurgeLimit = func(*schema.Table) compaction.Limit { return compaction.Limit{From: math.MaxInt64, Shared: true} }
+	}
 	if h.archived {
 		o.Archive = func(_ context.Context, from, name string) error {
 			h.mu.Lock()
@@ -125,6 +175,22 @@ func (h *viewHistory) open() {
 		}
 	}
 	h.e, _ = mustOpen(h.t, "/d", o, h.tables...)
+	h.e.SetHooks(Hooks{
+		Purging: func(t *schema.Table, timestamp int64) error {
+			h.mu.Lock()
+			defer h.mu.Unlock()
+			if t.View == nil {
+				h.purged.Store(max(h.purged.Load(), timestamp))
+			}
+			return nil
+		},
+		PurgeMark: func(*schema.Table) int64 { return h.purged.Load() },
+		DoubtView: func(view *schema.Table) {
+			h.mu.Lock()
+			defer h.mu.Unlock()
+			h.doubted[view.ID] = true
+		},
+	})
 	h.e.SetViewRouter(func(_ token.Token, changes []request.Mutation) ([]request.Mutation, func()) {
 		if strike := h.strike.Load(); strike != nil {
 			(*strike)()
@@ -137,8 +203,8 @@ func (h *viewHistory) note(format string, args ...any) {
 	h.log = append(h.log, fmt.Sprint(h.now.Load()-h.start, "s: ")+fmt.Sprintf(format, args...))
 }
 
-// timestamp draws the timestamp of a write. Writes with a TTL tie only in an unruly history, because compaction could change their winner in
-// the table too.
+// timestamp draws the timestamp of a write. Unless the history is unruly, a write with a TTL ties with at most one other write. In a crowded
+// history they are in the same second, because a compaction may be running.
 func (h *viewHistory) timestamp(ttl int32) int64 {
 	h.writes += 2
 	switch now := h.now.Load(); {
@@ -146,8 +212,15 @@ func (h *viewHistory) timestamp(ttl int32) int64 {
 		return now*1e6 + h.writes
 	case h.unruly && h.r.IntN(8) == 0: // older than purged tombstones
 		return (now - h.r.Int64N(10*historyGrace)) * 1e6
-	case ttl > 0 && !h.unruly:
-		return (now-h.r.Int64N(4))*1e6 + 10 + h.writes
+	case h.unruly && h.r.IntN(3) == 0: // the same for many seconds
+		return now / (3 * historyGrace) * (3 * historyGrace) * 1e6
+	case h.single/1e6 > now-historyGrace && (!h.crowded || h.singleAt == now) && h.r.IntN(2) == 0:
+		at := h.single
+		h.single = 0
+		return at
+	case !h.unruly && (ttl > 0 || h.r.IntN(4) == 0):
+		h.single, h.singleAt = (now-h.r.Int64N(4))*1e6+10+h.writes, now
+		return h.single
 	default:
 		return (now-h.r.Int64N(4))*1e6 + h.r.Int64N(2)
 	}
@@ -234,11 +307,17 @@ func (h *viewHistory) step() (name string) {
 		errorsOf(h.t, h.write())
 		return "write"
 	case n < 58:
-		h.now.Add(1 + h.r.Int64N(2*historyGrace))
+		if h.now.Add(1 + h.r.Int64N(2*historyGrace)); h.r.IntN(20) == 0 {
+			h.now.Add(3600) // views drop the values of expired cells only after an hour
+		}
 		return "wait"
 	case n < 72:
 		mustFlush(h.t, h.e)
 		return "flush"
+	case n < 75 && h.unruly:
+		mustFlush(h.t, h.e, t.ID)
+		errorsOf(h.t, h.e.Compactions().ForceKeys(ctx, t.ID, token.Murmur3{}, [][]byte{int32Value(0), int32Value(1)}))
+		return "purge early"
 	case n < 80:
 		mustFlush(h.t, h.e, t.ID)
 		errorsOf(h.t, h.e.Compactions().Major(ctx, t.ID, false))
@@ -306,12 +385,12 @@ func (h *viewHistory) goOn(fault string, err error) string {
 	if err != nil && !interrupted && !errors.Is(err, ErrDrained) {
 		h.t.Fatal(err)
 	}
-	if interrupted || len(h.e.intents.Interrupted()) > 0 {
+	if interrupted || len(h.e.viewWrites.intents.Interrupted()) > 0 {
 		fault += " between steps"
 	}
 	errorsOf(h.t, h.write())
-	for _, w := range h.e.intents.Interrupted() {
-		errorsOf(h.t, h.e.complete(w))
+	for _, w := range h.e.viewWrites.intents.Interrupted() {
+		errorsOf(h.t, h.e.viewWrites.complete(w))
 	}
 	return fault
 }

@@ -62,10 +62,10 @@ func (e *Engine) SnapshotView(ctx context.Context, id schema.UUID, ranges token.
 // AwaitViewWrites waits for the running writes to tables with views. It reports whether no interrupted write is left, which may have
 // changed a view and not yet its base table.
 func (e *Engine) AwaitViewWrites() (complete bool) {
-	for i := range e.bases {
-		lockInOrder(e.bases[:], []int{i})()
+	for i := range e.viewWrites.bases {
+		lockInOrder(e.viewWrites.bases[:], []int{i})()
 	}
-	return len(e.intents.Interrupted()) == 0
+	return len(e.viewWrites.intents.Interrupted()) == 0
 }
 
 var errViewInMemory = errors.New("a node without files cannot rebuild a view in place: drop the view and create it again")

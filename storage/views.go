@@ -8,7 +8,6 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/internal/intent"
 	"github.com/helenusdb/helenus/storage/internal/materialized"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
@@ -42,7 +41,7 @@ func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, 
 	} else if err := e.checkViewKeys(ms); err != nil {
 		e.opts.Log.Warn(leftOutOfView, slog.String("table", ms[0].Table.Keyspace+"."+ms[0].Table.Name), slog.Any("reason", err))
 	}
-	commit, then, err := e.applyLocked(ms)
+	commit, then, err := e.viewWrites.apply(ms)
 	// Wait for the commit before sending updates to other nodes. Otherwise a power cut could undo the base write while a remote view keeps
 	// its update.
 	if err == nil && len(then) > 0 && commit.Wait() == nil {
@@ -54,31 +53,6 @@ func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, 
 }
 
 const leftOutOfView = "A row is left out of a materialized view, because a value is too long for the view's key"
-
-// applyLocked locks the partitions of a write, and writes it with its view updates. It first completes any interrupted write to them.
-func (e *Engine) applyLocked(ms []request.Mutation) (commit Commit, then []func(), err error) {
-	for {
-		var earlier *intent.Write
-		func() {
-			defer e.lockBases(ms)()
-			if earlier = e.intents.Blocking(ms); earlier != nil {
-				return
-			}
-			w := new(intent.Write)
-			if commit, then, err = e.deriveAndApply(ms, w); w.Saved() {
-				e.intents.Interrupt(w)
-				e.completeLater(w)
-				err = interruptedError{err}
-			}
-		}()
-		if earlier == nil {
-			return commit, then, err
-		}
-		if err := e.complete(earlier); err != nil {
-			return Commit{}, nil, err
-		}
-	}
-}
 
 // checkViewKeys returns an error if the mutations write a row whose key in a materialized view would be too long.
 func (e *Engine) checkViewKeys(ms []request.Mutation) error {
@@ -111,17 +85,6 @@ func (e *Engine) checkViewKeys(ms []request.Mutation) error {
 	return nil
 }
 
-// lockBases locks each partition that the mutations change, if the partition's table has materialized views.
-func (e *Engine) lockBases(ms []request.Mutation) (unlock func()) {
-	stripes := make([]int, 0, 4)
-	for i := range ms {
-		if st := e.tables.Get(ms[i].Table.ID); st != nil && len(st.Schema().Views) > 0 {
-			stripes = append(stripes, e.stripe(ms[i].Table, ms[i].Key)%len(e.bases))
-		}
-	}
-	return lockInOrder(e.bases[:], stripes)
-}
-
 // steady implements transfer.Host.Steady.
 func (e *Engine) steady(st *table.Store, f func() error) error {
 	e.change.Lock()
@@ -130,10 +93,7 @@ func (e *Engine) steady(st *table.Store, f func() error) error {
 		return e.notTaking()
 	}
 	if len(st.Schema().Views) > 0 {
-		for i := range e.bases {
-			e.bases[i].Lock()
-			defer e.bases[i].Unlock()
-		}
+		defer e.viewWrites.lockAll()()
 	}
 	announced, err := e.notices.Announce(st.ID, notice.Missed)
 	defer announced()
@@ -174,7 +134,7 @@ func (e *Engine) buildView(ctx context.Context, view schema.UUID) error {
 	d := deriver{viewHost: &e.views, now: now}
 	d.views = views
 	d.step = func(updates []request.Mutation, then []func()) error { // a truncation may have deleted the rows since they were read
-		return e.unlessTruncated(st, truncations, func() error { return e.applyDerived(updates, then, nil) })
+		return e.unlessTruncated(st, truncations, func() error { return e.viewWrites.applyDerived(updates, then, nil) })
 	}
 	for warned := false; it.NextPartition(); {
 		for r := it.NextRow(); r != nil; r = it.NextRow() {
@@ -195,4 +155,34 @@ func (e *Engine) buildView(ctx context.Context, view schema.UUID) error {
 		return err
 	}
 	return d.write()
+}
+
+// CompleteWrites begins to repeat the writes that the end of the previous run has interrupted. Call it after Replay and SetViewRouter.
+func (e *Engine) CompleteWrites() {
+	for _, w := range e.viewWrites.intents.Interrupted() {
+		e.viewWrites.completeLater(w)
+	}
+}
+
+// refusal returns the reason for which the engine refuses new writes, or nil.
+func (e *Engine) refusal() error {
+	if !e.taking.Load() {
+		return e.notTaking()
+	}
+	if p := e.throttle.pressure.Load(); p != nil {
+		return p.refuse
+	}
+	return nil
+}
+
+// truncated implements intent.Log.Truncated.
+func (e *Engine) truncated(t *schema.Table) (uint64, bool) {
+	st := e.tables.Serving(t)
+	switch {
+	case st == nil:
+		return 0, false
+	case e.manifest == nil:
+		return uint64(st.Truncations()), true
+	}
+	return e.manifest.Entry(t.ID).Truncated, true
 }

@@ -129,7 +129,7 @@ func (s *strays) close() {
 // table is now in the schema, and lists the other journals in stats.Waiting. It also finds the writes that the end of the previous run has
 // interrupted (see CompleteWrites).
 func (e *Engine) findWaitingWrites(stats *Stats) error {
-	if err := e.loadIntents(); err != nil {
+	if err := e.viewWrites.loadIntents(); err != nil {
 		return err
 	}
 	names, err := e.opts.FS.List(e.dir)

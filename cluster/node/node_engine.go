@@ -134,6 +134,12 @@ func (n *Node) engineHooks() storage.Hooks {
 	hooks.Purging = func(t *schema.Table, timestamp int64) error {
 		return refillpart.NotePurge(n.life, n.events, t, timestamp)
 	}
+	hooks.PurgeMark = func(t *schema.Table) int64 { return n.events.Records().PurgeMark(t.ID) }
+	hooks.DoubtView = func(view *schema.Table) {
+		if n.stage.reached(stageAssembled) { // before that, only a restore writes, and a check follows it anyway
+			n.ViewChecks.Doubt(view.ID)
+		}
+	}
 	hooks.Pin, hooks.Delayed = n.retention.Pin, n.retention.Delayed
 	return hooks
 }

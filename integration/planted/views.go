@@ -3,10 +3,12 @@ package main
 // viewBugs let a materialized view differ from its table, or remove what must stay.
 var viewBugs = []bug{
 	{"views: a row is judged by one SSTable", "storage/compaction/run.go", "p.MarkedElsewhere = b.hasMarker", "", engineTests, "TestCompactionKeepsRenewedViewRow"},
-	{"views: a returning row uncovers deleted cells", "storage/derive.go", "if ms[i].Entering {", "if ms[i].Counter {", engineTests, "TestErasedValueStaysOutOfView"},
-	{"views: a stale replica deletes cells", "storage/derive.go", "return now - int64(st.Schema().Options.GCGraceSeconds)", "return row.NoLocal", engineTests, "TestReturningRow"},
+	{"views: a returning row uncovers deleted cells", "storage/viewarrival.go", "if ms[i].Entering ||", "if ms[i].Counter ||", engineTests, "TestErasedValueStaysOutOfView"},
+	{"views: a stale replica deletes cells", "storage/viewarrival.go", "return now - int64(st.Schema().Options.GCGraceSeconds)", "return row.NoLocal", engineTests, "TestReturningRow"},
 	{"views: a shorter life loses", "storage/internal/materialized/marker.go", "return v.superseding(c, next)", "return next", engineTests, "TestViewRowExpiresWithItsTableRow"},
 	{"views: a purged column keeps its row", "storage/internal/materialized/marker.go", "old = max(old, purged)", "", engineTests, "TestPurgeKeepsNoRowInView"},
+	{"views: a compaction changes the winner of a tie", "storage/compaction/run.go", "p.MayTie = b.mayHave", "", engineTests, "TestTieSurvivesCompaction"},
+	{"views: a hidden update asks for no check", "storage/viewarrival.go", "if m.Late &&", "if m.Counter &&", engineTests, "TestHiddenUpdateAsksForCheck"},
 	{"views: a restore repeats later removals", "storage/archive/restore.go", " || removesAfter(m, limit.Time)", "", engineTests, "TestRestoreOfViewUpdates"},
-	{"views: a start forgets an interrupted write", "storage/viewsteps.go", "&& !e.opts.Restored", "&& e.opts.Restored", engineTests, "TestInterruptedDeletion"},
+	{"views: a start forgets an interrupted write", "storage/viewsteps.go", "&& !v.opts.Restored", "&& v.opts.Restored", engineTests, "TestInterruptedDeletion"},
 }

@@ -269,7 +269,7 @@ func (r *restore) record(ctx context.Context, rec commitlog.Record, at place) er
 			r.stats.Later++
 			continue
 		}
-		m.Entering = false // the row may have got more cells since
+		m.Entering, m.Late = false, false // the row may have got more cells since
 		if err := r.to.Admit(m.Table); err != nil {
 			return err
 		}

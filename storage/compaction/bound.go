@@ -112,6 +112,20 @@ func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 	return least, any
 }
 
+// mayHave reports whether a partition may have data with the given timestamp outside of the task.
+func (b *purgeBounds) mayHave(tok token.Token, key []byte, timestamp int64) bool {
+	for _, o := range b.at(Key{tok, key}) {
+		if o.minTimestamp > timestamp {
+			break
+		}
+		if timestamp <= o.maxTimestamp && o.reader.MayContain(key) {
+			return true
+		}
+	}
+	least, ok := b.moment.MemtableBound(tok, key)
+	return ok && least <= timestamp
+}
+
 // hasMarker reports whether a row has a marker outside of the task. An SSTable that cannot be read counts as having one. It looks at the
 // row and not only at its partition, because a busy partition of a view always has newer data, and would never lose its dead rows.
 func (b *purgeBounds) hasMarker(tok token.Token, key []byte, clustering [][]byte) bool {

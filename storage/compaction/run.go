@@ -290,6 +290,11 @@ func (m *Manager) purger(t *Task, table *schema.Table, inputs []*Table, b *purge
 	p := t.purging(m.grace(table))
 	p.IgnoreGrace, p.Overlap, p.Lapse, p.Highest = t.IgnoreGrace, b.of, m.lapse(table), &t.purged
 	p.MarkedElsewhere = b.hasMarker
+	// Deviation: in Cassandra a compaction can change the winner of a tie. A table and its views would not do that at the same time.
+	p.KeepsExpiring = table.View != nil
+	if len(table.Views) > 0 {
+		p.MayTie = b.mayHave
+	}
 	if p.OnlyRepaired = t.AllRepaired; t.AllRepaired {
 		p.OldestUnrepaired = math.MinInt64
 		if allRepaired(inputs) {

@@ -41,6 +41,12 @@ type Purger struct {
 	Strict bool
 	// MarkedElsewhere reports whether a row may have a marker outside the source that is being purged. Nil means that no row has.
 	MarkedElsewhere func(tok token.Token, key []byte, clustering [][]byte) bool
+	// MayTie, unless nil, reports whether a partition may have data with the given timestamp outside the source that is being purged. An
+	// expired cell then stays as it is. As a tombstone, it would win over a cell with the same timestamp and a later expiry.
+	MayTie func(tok token.Token, key []byte, timestamp int64) bool
+	// KeepsExpiring makes an expired cell lose only its value, and not become a tombstone. A cell with the same timestamp and a later
+	// expiry then wins over it, even if that cell arrives later.
+	KeepsExpiring bool
 	// Overlap reports whether a partition may have data outside the source that is being purged. If so, it also returns the lowest
 	// timestamp that such data may have. A tombstone that may still hide such data is kept. Overlap is called at most once per partition,
 	// and only if the partition has something that is old enough to be purged. If Overlap is nil, there are no other data, as in a read
@@ -324,9 +330,24 @@ func (r *purgedRows) cell(c *row.Cell) bool {
 	if r.old(c.Timestamp, c.Local, c.TTL) {
 		return false
 	}
-	if ttl := c.TTL; ttl > 0 {
-		c.Local, c.TTL, c.Value = c.Local-int64(c.TTL), 0, nil
-		return !r.old(c.Timestamp, c.Local, ttl)
+	if c.TTL == 0 {
+		return true
+	}
+	written := c.Local - int64(c.TTL)
+	if r.old(c.Timestamp, written, c.TTL) {
+		return false
+	}
+	switch {
+	case r.p.KeepsExpiring:
+		// With the shortest TTL, the cell is purged when its tombstone would be, and a reader with a slow clock still finds it expired.
+		if r.p.Now-written > slowestClock {
+			c.Local, c.TTL, c.Value = written+1, 1, []byte{}
+		}
+	case r.p.MayTie == nil || !r.p.MayTie(r.part.Token, r.part.Key, c.Timestamp):
+		c.Local, c.TTL, c.Value = written, 0, nil
 	}
 	return true
 }
+
+// slowestClock is how many seconds a reader's clock may be behind, without seeing the empty value that Purger.KeepsExpiring leaves.
+const slowestClock = 3600

@@ -14,7 +14,7 @@ import (
 //
 //	count    uvarint, then each:
 //	  table  16 bytes
-//	  flags  byte: 1 for a counter mutation, plus 2 for Mutation.Entering
+//	  flags  byte: 1 for a counter mutation, plus 2 for Mutation.Entering, plus 4 for Mutation.Late
 //	  token  prefix as 8 bytes little-endian; rest, with its length
 //	  key    with its length
 //	  data   with its length
@@ -39,6 +39,9 @@ func EncodeInTwo(dst []byte, ms []Mutation) (head, tail []byte) {
 		}
 		if m.Entering {
 			flags |= 2
+		}
+		if m.Late {
+			flags |= 4
 		}
 		dst = append(dst, flags)
 		dst = binary.LittleEndian.AppendUint64(dst, m.Token.Prefix)
@@ -141,7 +144,8 @@ func SplitMutations(b []byte, f func(count, at int, prefix uint64, one []byte) e
 func DecodeMutation(one []byte, lookup func(schema.UUID) *schema.Table, scratch *row.Row) (Mutation, error) {
 	r := row.Reader{B: one[16:]}
 	flags := r.Byte()
-	m := Mutation{Table: lookup(schema.UUID(one[:16])), Counter: flags&1 != 0, Entering: flags&2 != 0, Token: token.Token{Prefix: uint64(r.Int64())}}
+	m := Mutation{Table: lookup(schema.UUID(one[:16])), Counter: flags&1 != 0, Entering: flags&2 != 0, Late: flags&4 != 0}
+	m.Token = token.Token{Prefix: uint64(r.Int64())}
 	m.Token.Rest = string(r.Bytes())
 	m.Key, m.Data = r.Bytes(), r.Bytes()
 	if r.Bad {

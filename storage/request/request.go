@@ -29,6 +29,9 @@ type Mutation struct {
 	// Entering says that Data holds a whole row which enters a materialized view, and which may have left other cells there earlier.
 	// Versions up to 0.4.0 ignore it.
 	Entering bool
+	// Late says that Data holds the update of a view's row, and that the view may have a tombstone which hides it. Versions up to 0.4.0
+	// ignore it.
+	Late bool
 	// Stats describes Data.
 	Stats row.Stats
 }

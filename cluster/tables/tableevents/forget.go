@@ -15,7 +15,10 @@ const (
 )
 
 // aboutRows lists the kinds of records that describe the rows of a table, and so end with those rows.
-var aboutRows = []Kind{pinned, purgeMark, restored, Imported, ImportSorted, ImportRepaired, ViewSuspected, ViewChecked, ViewAgreed, ViewDiffered, ViewRebuilt}
+var aboutRows = []Kind{
+	pinned, purgeMark, restored, Imported, ImportSorted, ImportRepaired,
+	ViewSuspected, ViewDoubted, ViewChecked, ViewAgreed, ViewDiffered, ViewRebuilt,
+}
 
 // Forget removes the records of a dropped table that a later table with the same id does not need. It ignores errors, because a full disk
 // must not stop a DROP, and a record that stays does no harm.

@@ -37,6 +37,8 @@ const (
 	ImportRepaired Kind = "import repaired"
 	// ViewSuspected is the time at which rows of a materialized view or of its table last came or went outside of writes.
 	ViewSuspected Kind = "view suspected"
+	// ViewDoubted is the time at which this node last wrote an update that may have left a view wrong.
+	ViewDoubted Kind = "view doubted"
 	// ViewChecked is the time of the last comparison that ended a check of a view. ViewAgreed is that of the last one without a difference.
 	ViewChecked Kind = "view checked"
 	ViewAgreed  Kind = "view agreed"

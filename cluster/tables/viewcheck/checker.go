@@ -67,8 +67,9 @@ type Options struct {
 type Checker struct {
 	opts Options
 	// life ends when the node is drained or stops.
-	life context.Context
-	wake chan struct{} // wakes Run
+	life   context.Context
+	wake   chan struct{} // wakes Run
+	doubts chan struct{} // wakes recordDoubts
 
 	mu sync.Mutex // guards the rest
 	// session is the latest session, or nil. A node has one open session at a time, so a cluster checks one view at a time.
@@ -81,7 +82,7 @@ type Checker struct {
 func New(o Options) *Checker {
 	life, end := context.WithCancel(needs.All(o).Life)
 	context.AfterFunc(o.Life.Undrained(), end)
-	return &Checker{opts: o, life: life, wake: make(chan struct{}, 1), attempts: map[schema.UUID]*attempts{}}
+	return &Checker{opts: o, life: life, wake: make(chan struct{}, 1), doubts: make(chan struct{}, 1), attempts: map[schema.UUID]*attempts{}}
 }
 
 func nameOf(t *schema.Table) string { return t.Keyspace + "." + t.Name }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -22,6 +23,8 @@ const (
 	firstDelay = time.Hour
 	// suspectDelay lets the imports or restores of several nodes share one check.
 	suspectDelay = 10 * time.Second
+	// doubtDelay lets a doubtful update reach the view before its check, and lets many such updates share one record.
+	doubtDelay = time.Second
 	// retryEvery is how often a node tries to start a check that is due.
 	retryEvery = time.Minute
 	// longestPause limits the growing pauses after checks that have failed midway.
@@ -31,14 +34,14 @@ const (
 )
 
 // record holds the times of a view's events, in milliseconds of the node's counter. The kinds of package tableevents describe them.
-type record struct{ suspected, checked, agreed, differed, rebuilt int64 }
+type record struct{ suspected, doubted, checked, agreed, differed, rebuilt int64 }
 
 func (c *Checker) recordOf(view schema.UUID) record {
 	known := c.opts.Events.Records()
 	return record{
 		suspected: known.Millis(tableevents.ViewSuspected, view), checked: known.Millis(tableevents.ViewChecked, view),
 		agreed: known.Millis(tableevents.ViewAgreed, view), differed: known.Millis(tableevents.ViewDiffered, view),
-		rebuilt: known.Millis(tableevents.ViewRebuilt, view),
+		rebuilt: known.Millis(tableevents.ViewRebuilt, view), doubted: known.Millis(tableevents.ViewDoubted, view),
 	}
 }
 
@@ -49,6 +52,8 @@ type attempts struct {
 	pause           backoff.Pause
 	// failure is the error of the last check that this node has led, or "" if a check has come to an end since.
 	failure string
+	// doubted is true while a call of Doubt waits to be recorded.
+	doubted bool
 }
 
 // update calls f with the attempts of a view.
@@ -96,12 +101,43 @@ func (c *Checker) Suspect(tables ...*schema.Table) {
 		}
 		for _, id := range views {
 			c.update(id, func(a *attempts) { a.notBefore = time.Now().Add(suspectDelay) })
-			if err := c.opts.Events.Note(tableevents.ViewSuspected, c.opts.Events.Mark(), id); err != nil {
-				c.opts.Log.Warn("Cannot record that a materialized view needs a check", slog.Any("reason", err))
-			}
+			c.noteNeed(tableevents.ViewSuspected, id)
 		}
 	}
 	c.Look()
+}
+
+// Doubt asks for a check because an update may leave a view wrong. It does not block. An application may cause such updates all the time,
+// so the check waits until the previous one is a day old.
+func (c *Checker) Doubt(view schema.UUID) {
+	c.update(view, func(a *attempts) { a.doubted = true })
+	wake.Up(c.doubts)
+}
+
+// recordDoubts turns the calls of Doubt into table events, until the node stops or is drained.
+func (c *Checker) recordDoubts() {
+	for c.life.Err() == nil {
+		select {
+		case <-c.doubts:
+			_ = backoff.Sleep(c.life, doubtDelay) // a node that stops tries to record its doubts at once
+		case <-c.life.Done():
+		}
+		for view := range c.opts.Cluster.Schema().Views().All() {
+			var doubted bool
+			c.update(view, func(a *attempts) { doubted, a.doubted = a.doubted, false })
+			if doubted {
+				c.noteNeed(tableevents.ViewDoubted, view)
+			}
+		}
+		c.Look()
+	}
+}
+
+// noteNeed records an event after which a view needs a check.
+func (c *Checker) noteNeed(kind tableevents.Kind, view schema.UUID) {
+	if err := c.opts.Events.Note(kind, c.opts.Events.Mark(), view); err != nil {
+		c.opts.Log.Warn("Cannot record that a materialized view needs a check", slog.Any("reason", err))
+	}
 }
 
 // Look lets the schedule notice new views.
@@ -117,11 +153,17 @@ func (c *Checker) untilDue(view schema.UUID) (left time.Duration) {
 		c.update(view, func(a *attempts) { left = firstDelay - time.Since(a.seen) })
 		return left
 	}
+	if known.doubted > known.checked {
+		return time.UnixMilli(max(known.doubted, known.checked+day.Milliseconds())).Sub(now)
+	}
 	return time.UnixMilli(known.checked).Add(max(c.opts.Settings.AtStart().Duration(tuning.FullRepairInterval), day)).Sub(now)
 }
 
 // Run starts the checks that are due, until the node stops or is drained.
 func (c *Checker) Run() {
+	var recording sync.WaitGroup
+	defer recording.Wait()
+	recording.Go(c.recordDoubts)
 	for ctx := c.life; ctx.Err() == nil; {
 		var again <-chan time.Time
 		if views := c.opts.Cluster.Schema().Views(); views.Len() > 0 {

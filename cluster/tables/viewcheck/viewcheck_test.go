@@ -417,6 +417,30 @@ func TestSingleNodeChecksUnasked(t *testing.T) {
 	})
 }
 
+// TestHiddenWriteIsMended writes a row with a timestamp below that of its deletion, which only the table has purged.
+func TestHiddenWriteIsMended(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		c := start(t, 1, 1, "")
+		c.check(0, agrees)
+		conn := c.dial(0)
+		c.Run(conn, fmt.Sprintf("DELETE FROM ks.t USING TIMESTAMP %d WHERE k = 0", future))
+		c.Tool(0, "flush ks")
+		c.Tool(0, "forcecompact ks t 0")
+		c.Run(conn, "INSERT INTO ks.t (k, v) VALUES (0, 0)")
+		if time.Sleep(5 * time.Minute); strings.Contains(c.Logged(), rebuilt) {
+			t.Fatal("the view is checked twice within a day")
+		}
+		c.must(c.Nodes[0].Kill())
+		time.Sleep(24 * time.Hour)
+		c.must(c.Revive(t.Context(), c.Nodes[0]))
+		harness.Await(t, "the view is rebuilt", func() bool {
+			time.Sleep(10 * time.Second)
+			return strings.Contains(c.Logged(), rebuilt)
+		})
+		c.expectEqual("after the rebuild", absentKey)
+	})
+}
+
 func TestNoCheckWithoutAutoRepair(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		c := start(t, 1, 1, "auto_repair: false")

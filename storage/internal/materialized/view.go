@@ -55,6 +55,8 @@ type Change struct {
 	// Now is the current time in Unix seconds, and decides which data has expired. A row is removed from the view by writing an expired
 	// row marker, and Local is the local deletion time for such markers.
 	Now, Local int64
+	// Purged is the highest timestamp of the tombstones that the base table has purged, or row.NoTimestamp.
+	Purged int64
 }
 
 // MaxKey is the maximum length of a partition key and of a clustering value, which SSTables store with 16-bit lengths. Source:
@@ -184,6 +186,7 @@ func (v *View) insert(b *request.Builder, c *Change, e entry) request.Mutation {
 	}
 	// A row with a cell for each column overwrites whatever it has left in the view.
 	m.Entering = v.extra != nil && simple < len(v.table.Regular)
+	m.Late = isLate(c, true)
 	return m
 }
 
@@ -195,7 +198,9 @@ func (v *View) update(dst []request.Mutation, b *request.Builder, c *Change, was
 		return dst
 	}
 	b.Liveness(v.nextMarker(c, is))
-	return append(dst, b.Mutation())
+	m := b.Mutation()
+	m.Late = isLate(c, false)
+	return append(dst, m)
 }
 
 // remove removes the view row of the old base row. If a deletion in the base table is new enough, that deletion is applied to the view row
