@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -16,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/testutil/cputime"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -381,17 +383,22 @@ func BenchmarkViewGrowth(b *testing.B) {
 			"elements": {append(each(n, element), kv(base, 1, 1, 1, 1)), []request.Mutation{element(-1)}},
 		} {
 			b.Run(fmt.Sprint(name, "/", n), func(b *testing.B) {
+				var used time.Duration
 				for b.Loop() {
 					b.StopTimer()
 					e, _ := mustOpen(b, "/d", Options{FS: vfs.NewMem()}, base, base.Views[0])
 					mustApply(b, e, c.stored...)
 					mustFlush(b, e)
+					runtime.GC()
 					b.StartTimer()
+					before := cputime.Used()
 					mustApply(b, e, c.timed...)
+					used += cputime.Used() - before
 					b.StopTimer()
 					errorsOf(b, e.Close())
 					b.StartTimer()
 				}
+				b.ReportMetric(float64(used)/float64(b.N), "cpu-ns/op")
 			})
 		}
 	}
