@@ -83,7 +83,7 @@ var bugs = []bug{
 	{"view updates for other nodes are not stored until those nodes have them", "cluster/requests/replica/views.go",
 		"here = append(here, r.batch(ids[i], records[i]))", "_ = i", replica, "TestViews"},
 	{"a row that leaves a view gets no expired row marker there", "storage/internal/materialized/marker.go", "at > c.Deleted.Timestamp {", "at < c.Deleted.Timestamp {", replica, "TestViews"},
-	{"two writes to a row compute its view updates at the same time", "storage/views.go", "defer e.lockBases(ms)()", "", "./storage", "TestViewsOfManyWriters"},
+	{"two writes to a row compute its view updates at the same time", "storage/viewsteps.go", "defer v.lockBases(ms)()", "", "./storage", "TestViewsOfManyWriters"},
 	{"move: writes go only to the old replicas", shift, "q.other, q.lost = other, lost", "", replica, "TestMoves"},
 	{"move: a write does not wait for the new replicas", shift, "c == cql.Any ||", "!c.IsSerial() ||", replica, "TestMoves"},
 	{"move: data come from a replica that may lack some", mover + "data.go", "return []*ring.Node{from}, false, nil", "return up[:1], false, nil", replica, "TestMoves"},
