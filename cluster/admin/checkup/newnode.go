@@ -13,5 +13,6 @@ const onNewMachine = "with an empty data folder, its own addresses and the setti
 // startCommand returns the command that starts a new member of the cluster.
 func (c *Cluster) startCommand(dc, rack string) string {
 	seeds := addresses(c.answered())
-	return fmt.Sprintf("helenus start --seeds %s --dc %s --rack %s", shellword.Quote(strings.Join(seeds[:min(len(seeds), enough)], ",")), shellword.Quote(dc), shellword.Quote(rack))
+	list := strings.Join(seeds[:min(len(seeds), enough)], ",")
+	return fmt.Sprintf("helenus start --seeds %s --dc %s --rack %s", shellword.Quote(list), shellword.Quote(dc), shellword.Quote(rack))
 }
