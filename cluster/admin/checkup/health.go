@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/internal/shellword"
 )
 
 // clockTolerance is the largest acceptable offset between two clocks. It equals the tolerance in cluster/peers/clock.
@@ -18,7 +19,7 @@ func silentNodes(c *Cluster) (found []admin.Finding) {
 		switch n.Silence {
 		case admin.Down:
 			found = append(found, unsafe(fmt.Sprintf("Node %s is down.", n.Address),
-				"Start the node. If it is lost for good, start a new one in its place, "+onNewMachine, c.startCommand(n.DC, n.Rack)+" --replace-address "+shellWord(n.Address)))
+				"Start the node. If it is lost for good, start a new one in its place, "+onNewMachine, c.startCommand(n.DC, n.Rack)+" --replace-address "+shellword.Quote(n.Address)))
 		case admin.EarlierVersion:
 			found = append(found, admin.Finding{
 				Verdict: admin.Unknown, Problem: fmt.Sprintf("Node %s runs an earlier version, which cannot be asked.", n.Address), Fix: "Upgrade the node.",
