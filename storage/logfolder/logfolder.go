@@ -155,7 +155,7 @@ func (p *pair) refuseMissing() error {
 	was := "It is not in " + p.Log
 	if p.place.found() {
 		was = "It was in " + p.place.value.Dir
-	} else if p.linked != "" && p.outlivesCopy(p.linked) {
+	} else if p.linked != "" && len(Linkers(p.linked)) < 2 && p.outlivesCopy(p.linked) {
 		was = "The folder seems to be a copy, and " + p.linked + " the log of its original. " + replayAdvice
 	} else if p.linked != "" {
 		was = "It was in " + p.linked + ", which is missing or empty, or to which another data folder links too"
