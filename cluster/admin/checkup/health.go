@@ -18,8 +18,9 @@ func silentNodes(c *Cluster) (found []admin.Finding) {
 	for _, n := range c.Nodes {
 		switch n.Silence {
 		case admin.Down:
+			replace := c.startCommand(n.DC, n.Rack) + " --replace-address " + shellword.Quote(n.Address)
 			found = append(found, unsafe(fmt.Sprintf("Node %s is down.", n.Address),
-				"Start the node. If it is lost for good, start a new one in its place, "+onNewMachine, c.startCommand(n.DC, n.Rack)+" --replace-address "+shellword.Quote(n.Address)))
+				"Start the node. If it is lost for good, start a new one in its place, "+onNewMachine, replace))
 		case admin.EarlierVersion:
 			found = append(found, admin.Finding{
 				Verdict: admin.Unknown, Problem: fmt.Sprintf("Node %s runs an earlier version, which cannot be asked.", n.Address), Fix: "Upgrade the node.",
