@@ -71,5 +71,4 @@ formatters:
   enable:
     - gofmt
 run:
-  timeout: 25m
   build-tags: [faults, outside, kubernetes] # vet and staticcheck see the program without them
