@@ -164,7 +164,14 @@ func (r *Ring) Restart(i int, args ...string) (err error) {
 }
 
 // Pause freezes node i until Resume.
-func (r *Ring) Pause(i int) error { return r.Nodes[i].cmd.Process.Signal(syscall.SIGSTOP) }
+// It returns once all threads have stopped, because a signal takes effect some time after it was sent.
+func (r *Ring) Pause(i int) error {
+	process := r.Nodes[i].cmd.Process
+	if err := process.Signal(syscall.SIGSTOP); err != nil {
+		return err
+	}
+	return awaitStopped(process.Pid)
+}
 
 // Resume lets a paused node continue.
 func (r *Ring) Resume(i int) error { return r.Nodes[i].cmd.Process.Signal(syscall.SIGCONT) }
