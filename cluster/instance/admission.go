@@ -45,6 +45,11 @@ func (a *admission) Found() error {
 		return ConfigError{fmt.Errorf("endpoint_snitch: %s does not find out the zone, because Helenus asks no cloud and runs no Java class. "+
 			"A node keeps its rack, so give it its zone with --rack, or --rack %s if there is only one", cfg.Snitch, cfg.Rack)}
 	}
+	if cfg.Protections.Untold && cfg.LoginsUnnamed() {
+		return ConfigError{errors.New("the snapshot does not tell whether its cluster had logins, and the roles may lie on other nodes. " +
+			"Give the first node of the new cluster the authenticator and the authorizers that the old one had, " +
+			"or HELENUS_AUTHENTICATOR=AllowAllAuthenticator to serve without logins")}
+	}
 	unguarded := cfg.Internode.SecretFile == "" && !cfg.HasPeerCertificates()
 	if cfg.Superuser.Password != "" && unguarded && exposesPeerPort(cfg, a.node) && !f.Insecure && !f.InImage {
 		return ConfigError{fmt.Errorf("other machines reach the port for nodes, %v, where they need no login to join and to read all data. "+

@@ -51,7 +51,7 @@ func startTogether(machines []*machine, s settings) {
 	must(machines[0].t, errors.Join(errs...))
 }
 
-// TestRestoreKeepsLogins restores a snapshot without the table system.peers, and gives no settings.
+// TestRestoreKeepsLogins restores a snapshot, and gives no settings.
 func TestRestoreKeepsLogins(t *testing.T) {
 	logins := variables("authenticator", "PasswordAuthenticator")
 	permissions := variables("authenticator", "PasswordAuthenticator", "authorizer", "CassandraAuthorizer")
@@ -69,9 +69,11 @@ func TestRestoreKeepsLogins(t *testing.T) {
 			harness.Bubble(t, func(t *testing.T) {
 				m := newMachine(t, 1)
 				m.start(m, v.before).must("cassandra", v.statements...)
-				m.loseDisk("system")
 				if v.old {
+					m.loseDisk()
 					m.ageSnapshot()
+				} else {
+					m.loseDisk("system")
 				}
 				for range 2 {
 					if open := m.start(m, settings{}).isOpen(); open != v.open {
@@ -80,6 +82,30 @@ func TestRestoreKeepsLogins(t *testing.T) {
 					if _, err := m.ask("ann", createKeyspace); !v.open && (err != nil) != v.restricted {
 						t.Fatalf("ann gets %v", err)
 					}
+					m.stop()
+				}
+			})
+		})
+	}
+}
+
+// TestOldSnapshotFoundsNoOpenCluster restores a snapshot of version 0.4.0 without the table system.peers, and without the roles.
+func TestOldSnapshotFoundsNoOpenCluster(t *testing.T) {
+	for _, authenticator := range []string{"PasswordAuthenticator", "AllowAllAuthenticator"} {
+		t.Run(authenticator, func(t *testing.T) {
+			harness.Bubble(t, func(t *testing.T) {
+				m := newMachine(t, 1)
+				m.start(m, variables("authenticator", "PasswordAuthenticator")).must("cassandra", createAnn, createKeyspace)
+				m.loseDisk("system", "system_auth")
+				m.ageSnapshot()
+				for range 2 {
+					m.refuses(m, settings{}, "HELENUS_AUTHENTICATOR")
+				}
+				for _, s := range []settings{variables("authenticator", authenticator), {}} {
+					if open := m.start(m, s).isOpen(); open != (authenticator == "AllowAllAuthenticator") {
+						t.Fatalf("open: %t", open)
+					}
+					m.must("cassandra", "USE k")
 					m.stop()
 				}
 			})
