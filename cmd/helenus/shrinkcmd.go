@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"net"
+	"os"
 	"os/signal"
 	"slices"
 	"strconv"
@@ -82,7 +83,8 @@ func (n *numbered) name(i int) string { return strings.Replace(n.pattern, "%d", 
 
 // client returns a client for the admin port of pod i.
 func (n *numbered) client(i int) (*nodetool.Client, error) {
-	a := nodetool.Access{PlainToken: true} // the chart runs this command before it upgrades the pods
+	// The chart sets the variable for the one upgrade that finds pods of version 0.4.0, which take the token only in clear.
+	a := nodetool.Access{PlainToken: os.Getenv("HELENUS_PLAIN_TOKEN") == "true"}
 	err := a.ReadFiles(n.tokenFile, "")
 	return nodetool.NewClient(n.address(i), a), err
 }

@@ -7,15 +7,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/internal/dialer"
 )
 
 // endAtRetry is an output that ends a shrink when the shrink begins to wait.
@@ -149,6 +153,30 @@ func TestBeforeRestart(t *testing.T) {
 }
 
 // hostNamed returns the id of a node with a stable name.
+func TestShrinkKeepsTokenFromPlainPod(t *testing.T) {
+	var got atomic.Bool
+	pod := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if _, password, _ := r.BasicAuth(); password == "secret" {
+			got.Store(true)
+		}
+	}))
+	defer pod.Close()
+	ctx := dialer.With(t.Context(), func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, pod.Listener.Addr().String())
+	})
+	n := &numbered{tokenFile: filepath.Join(t.TempDir(), "token"), address: func(int) string { return "pod:7199" }}
+	if err := os.WriteFile(n.tokenFile, []byte("secret"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, allowed := range []string{"", "true"} {
+		t.Setenv("HELENUS_PLAIN_TOKEN", allowed)
+		err := n.call(ctx, 0, admin.StatusVerb.Spec, admin.KeyspaceArguments{}, nil)
+		if got.Load() != (allowed == "true") {
+			t.Errorf("with %q the pod has the token: %t (%v)", allowed, got.Load(), err)
+		}
+	}
+}
+
 func hostNamed(name string) string {
 	mark := sha256.Sum256([]byte(name))
 	return fmt.Sprintf("00000000-0000-4000-8000-%x", mark[:6])

@@ -70,3 +70,4 @@ metadata:
     helm.sh/hook-weight: "1"
 data:
   replicas: {{ include "helenus.named" . | quote }}
+  encrypts: "true"
