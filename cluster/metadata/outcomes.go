@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
 )
 
 // maxOutcomes limits how many outcomes of commands are remembered. A proposer stops retrying a command long before this many other
@@ -27,6 +28,21 @@ func (l outcomes) with(more ...Outcome) outcomes {
 
 // all returns the remembered outcomes, oldest first.
 func (l outcomes) all() []Outcome { return slices.Concat(l.older, l.recent) }
+
+// ProposedAfter returns the time in the id of the command that has led from the state "before" to s, in Unix milliseconds. It reports false
+// if there were several commands, or if the id has no time.
+func (s *State) ProposedAfter(before *State) (millis int64, ok bool) {
+	if s.Generation != before.Generation || s.Epoch != before.Epoch+1 {
+		return 0, false
+	}
+	for _, o := range slices.Backward(s.outcomes.all()) {
+		if o.Epoch == s.Epoch {
+			const timeVersion = 1
+			return types.TimeuuidMillis(o.Command[:]), o.Command[6]>>4 == timeVersion
+		}
+	}
+	return 0, false
+}
 
 // of returns the outcome of a command, or nil.
 func (l outcomes) of(command schema.UUID) *Outcome {

@@ -31,6 +31,11 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		gone[i] = d.Table
 	}
 	defer n.disks.lendReserve(gone...)()
+	if len(gone) > 0 {
+		if millis, ok := next.ProposedAfter(before); ok {
+			defer n.engine.Snapshots().Agree(gone, millis)()
+		}
+	}
 	n.Truncator.NoteDrops(drops)
 	old := n.view.State().Snapshot
 	// State changes of nodes are logged only when this function returns. Whoever sees such a log line can then rely on nodetool status

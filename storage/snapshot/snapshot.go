@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path"
 	"strings"
@@ -37,6 +38,7 @@ type Keeper struct {
 	holds      holds
 	taken      atomic.Int64 // counts the attempts to take a table's snapshot, successful or not
 	stamped    atomic.Int64 // the last result of Stamp
+	agreed     sync.Map     // the times that Agree has set, by table id
 	unreadable sync.Map     // the damaged manifests that have already been logged
 }
 
@@ -161,6 +163,34 @@ func (sn *Keeper) Stamp(now time.Time) int64 {
 		if next := max(now.UnixMilli(), last+1); sn.stamped.CompareAndSwap(last, next) {
 			return next
 		}
+	}
+}
+
+// Agree sets the time that AutomaticTag uses for the given tables, until "end" is called. All nodes pass the same time for one statement, so
+// that one tag names its snapshots in the whole cluster.
+func (sn *Keeper) Agree(tables []schema.UUID, millis int64) (end func()) {
+	for _, id := range tables {
+		sn.agreed.Store(id, millis)
+	}
+	return func() {
+		for _, id := range tables {
+			sn.agreed.CompareAndDelete(id, millis)
+		}
+	}
+}
+
+// AutomaticTag returns a new tag of the form KIND-TIME-TABLE. The time is the agreed one, unless there is none or its tag is taken.
+func (sn *Keeper) AutomaticTag(kind string, t *schema.Table, now time.Time) string {
+	millis, ok := sn.agreed.Load(t.ID)
+	if !ok {
+		millis = sn.Stamp(now)
+	}
+	for {
+		tag := fmt.Sprintf("%s-%d-%s", kind, millis, t.Name)
+		if _, err := sn.Root.FS.Stat(sn.dirOf(t, tag)); err != nil {
+			return tag
+		}
+		millis = sn.Stamp(now)
 	}
 }
 

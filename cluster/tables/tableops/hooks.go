@@ -60,11 +60,11 @@ func EngineHooks(opts HooksOptions) storage.Hooks {
 				return nil
 			}
 			options := opts.Store.SnapshotOptions(ttl)
-			stamp := e.Snapshots().Stamp(options.Now)
-			tag := fmt.Sprintf("truncated-%d-%s", stamp, t.Name)
+			kind := "truncated"
 			if dropped {
-				tag = fmt.Sprintf("dropped-%d-%s", stamp, t.Name)
+				kind = "dropped"
 			}
+			tag := e.Snapshots().AutomaticTag(kind, t, options.Now)
 			err := e.Snapshots().TakeFiles(context.Background(), tag, options, t, files)
 			if !dropped && vfs.IsFull(err) {
 				return fmt.Errorf("the automatic snapshot has no room: %w. To do without it: ALTER TABLE %s.%s WITH allow_auto_snapshot = false", err, t.Keyspace, t.Name)

@@ -167,6 +167,11 @@ func (tr *Truncator) TruncateHere(table schema.UUID) error {
 	}
 	ids := tr.opts.Cluster.WithViews(table)
 	defer tr.opts.LendReserve(ids...)()
+	records := tr.opts.Events.Records()
+	// A node that has missed the first step must not take the time of an earlier truncation.
+	if begun := records.Millis(tableevents.TruncationBegun, table); begun > records.Millis(tableevents.TruncationCompleted, table) {
+		defer tr.opts.Engine.Snapshots().Agree(ids, begun)()
+	}
 	note := func() error { return tr.opts.Events.Note(tableevents.Truncated, tr.opts.Events.Mark(), ids...) }
 	err := tr.opts.Engine.Truncate(table, func() error {
 		defer tr.opts.Replica.AwaitReplays()
