@@ -34,6 +34,8 @@ type Options struct {
 	ShortPages bool
 	// LikeDriver leaves out wire.OptionLoginErrors, which a client with a User sends otherwise.
 	LikeDriver bool
+	// TableGuard, unless nil, limits the connection's writes on a server that knows wire.OptionTableGuard.
+	TableGuard *cql.TableGuard
 }
 
 // Conn is a connection to one node. It is not safe for concurrent use. An error from the server is a *cql.Error. After any other error the
@@ -105,6 +107,9 @@ func Start(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 	}
 	if o.ShortPages {
 		options[wire.OptionShortPages] = "1"
+	}
+	if o.TableGuard != nil {
+		options[wire.OptionTableGuard] = o.TableGuard.String()
 	}
 	res, err := c.Do(wire.OpStartup, wire.AppendStartup(nil, options))
 	if err == nil {

@@ -42,6 +42,8 @@ type Conn struct {
 	remote netip.AddrPort
 	ctx    context.Context
 	cancel context.CancelFunc
+	// ofRequests is ctx with what STARTUP has asked for.
+	ofRequests context.Context
 	// awaited ends with ctx, and also when the client has left. The function endReads ends it.
 	awaited  context.Context
 	endReads context.CancelFunc

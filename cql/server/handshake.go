@@ -42,6 +42,9 @@ func (c *Conn) startup(e *wire.Envelope) bool {
 		return c.fault(&wire.Fault{Err: answer, Stream: e.Stream, Version: e.Version, Close: s.Options == nil})
 	}
 	c.faults = 0
+	if s.TableGuard != nil {
+		c.ofRequests = cql.WithTableGuard(c.ctx, s.TableGuard)
+	}
 	c.throw = s.ThrowOnOverload
 	if _, set := s.Options["THROW_ON_OVERLOAD"]; !set {
 		c.throw = c.srv.limits.ThrowOnOverload

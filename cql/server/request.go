@@ -91,7 +91,7 @@ func (r *Request) Context() context.Context {
 	if r.watched != nil {
 		return r.watched
 	}
-	return r.conn.ctx
+	return r.conn.ofRequests
 }
 
 // Tracing reports whether the client requested a trace.
@@ -282,7 +282,7 @@ func (r *Request) Go(w Watch, f func()) {
 	r.enterOverflow()
 	r.Detach()
 	r.moved = true
-	r.watched = &watched{Context: r.conn.ctx, srv: r.conn.srv, request: r, watch: w}
+	r.watched = &watched{Context: r.conn.ofRequests, srv: r.conn.srv, request: r, watch: w}
 	if w.Reads {
 		r.watched.Context = r.conn.awaited
 	}

@@ -191,6 +191,7 @@ func (s *Server) start(nc net.Conn) {
 		c.dec.Oldest = cql.V5
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.ofRequests = c.ctx
 	c.awaited, c.endReads = context.WithCancel(c.ctx)
 	c.born, c.memory = s.now(), s.limits.Memory
 	var oldest *Conn

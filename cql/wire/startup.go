@@ -19,6 +19,8 @@ type Startup struct {
 	Compression Compression
 	// ThrowOnOverload is set by THROW_ON_OVERLOAD = 1: the client prefers an Overloaded error to waiting.
 	ThrowOnOverload bool
+	// TableGuard is the value of OptionTableGuard, or nil.
+	TableGuard *cql.TableGuard
 }
 
 // The STARTUP options that the server uses.
@@ -33,6 +35,8 @@ const (
 	OptionShortPages = "HELENUS_SHORT_PAGES"
 	// OptionLoginErrors is another one. With the value 1, the client wants an error for a login that the server cannot check yet.
 	OptionLoginErrors = "HELENUS_LOGIN_ERRORS"
+	// OptionTableGuard is a third one. Its value is the text of a cql.TableGuard for the connection.
+	OptionTableGuard = "HELENUS_TABLE_GUARD"
 )
 
 // maxStartupOptions is the maximum number of options in a STARTUP.
@@ -77,6 +81,13 @@ func DecodeStartup(body []byte, v cql.Version) (Startup, error) {
 			return s, err
 		}
 		s.Compression = c
+	}
+	if text, ok := s.Options[OptionTableGuard]; ok {
+		guard, err := cql.ParseTableGuard(text)
+		if err != nil {
+			return s, err
+		}
+		s.TableGuard = guard
 	}
 	s.ThrowOnOverload = s.Options[OptionThrowOnOverload] == "1"
 	return s, nil

@@ -78,6 +78,21 @@ func (c *Coordinator) Admit(ctx context.Context, ms []request.Mutation, cl cql.C
 	}
 }
 
+// CheckGuard refuses a write that the given guard forbids. The guard may be nil. The caller must call Admit first, so that no truncation
+// comes between the check and the write.
+func (c *Coordinator) CheckGuard(guard *cql.TableGuard, ms []request.Mutation) error {
+	if guard == nil {
+		return nil
+	}
+	for i := range ms {
+		t := ms[i].Table
+		if t.ID != guard.Table || c.store.TruncatedAt(t.ID) > guard.Since {
+			return cql.Unauthorizedf("This connection may not write to %s.%s, which was truncated or created after its work began", t.Keyspace, t.Name)
+		}
+	}
+	return nil
+}
+
 // StopsWrites reports whether a truncation currently blocks the writes to a table. A caller that wants to write must call Depart before it
 // calls StopsWrites. A truncation that begins after the check then waits for the write.
 func (c *Coordinator) StopsWrites(table schema.UUID) bool {

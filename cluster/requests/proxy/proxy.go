@@ -242,14 +242,15 @@ func (px *Proxy) writeAdmitted(c *coordinator.Coordinator, ms []request.Mutation
 // node cannot append to its metadata log. Such a node does not learn of schema changes, so it could acknowledge writes to tables that were
 // dropped.
 func (px *Proxy) admit(ctx context.Context, c *coordinator.Coordinator, ms []request.Mutation, cl cql.Consistency, kind cql.WriteType) (flying *atomic.Int64, _ error) {
-	if !px.opts.Cluster.HasPeers() {
+	guard := cql.TableGuardOf(ctx)
+	if !px.opts.Cluster.HasPeers() && guard == nil {
 		flying = c.Depart()
 	} else if err := px.opts.Meta.Stalled(); err != nil {
 		return nil, ringview.StalledError("The write was refused", err)
 	} else if flying, err = c.Admit(ctx, ms, cl, kind); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(px.checkPlain(ms), px.opts.Bar.CheckUnbarred(ms)); err != nil {
+	if err := cmp.Or(px.checkPlain(ms), px.opts.Bar.CheckUnbarred(ms), c.CheckGuard(guard, ms)); err != nil {
 		flying.Add(-1)
 		return nil, err
 	}

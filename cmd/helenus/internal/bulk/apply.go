@@ -113,8 +113,8 @@ func (j *loadJob) findHalfRows(ctx context.Context, c *chunk, changes []*change)
 	return reasons, err
 }
 
-// withdraw deletes what the changes of a chunk have written, because they may have arrived after a TRUNCATE or a DROP. Each deletion has the
-// timestamp of its change, so it removes nothing that was written after the command had begun.
+// withdraw deletes what the changes of a chunk have written after a TRUNCATE or a DROP, on a server that does not refuse such writes. Each
+// deletion has the timestamp of its change, so it removes nothing that was written after the command had begun.
 func (j *loadJob) withdraw(ctx context.Context, c *chunk, changes []*change) error {
 	j.out.Close() // the connection belongs to another context
 	j.reset()
@@ -126,10 +126,16 @@ func (j *loadJob) withdraw(ctx context.Context, c *chunk, changes []*change) err
 		if err != nil {
 			continue // a line without its key was not written
 		}
+		columns, err := j.presentColumns(ctx, x, s)
+		if err != nil {
+			return err
+		}
 		j.current.Index = i
-		if x.kind == inserted {
+		switch {
+		case len(columns) == 0: // a needless tombstone would hide the row if the table's snapshot is restored
+		case x.kind == inserted:
 			j.addDeletion(x, s)
-		} else if columns := x.written(); len(columns) > 0 {
+		default:
 			j.addDeletion(x, s, columns...)
 		}
 	}
@@ -138,11 +144,36 @@ func (j *loadJob) withdraw(ctx context.Context, c *chunk, changes []*change) err
 	return v.failure
 }
 
+// presentColumns returns those columns of a change that have a value in the table. For an inserted row it looks at the first key column.
+func (j *loadJob) presentColumns(ctx context.Context, c *change, s *scope) (present []int, err error) {
+	columns := c.written()
+	if c.kind == inserted {
+		columns = []int{0}
+	}
+	if len(columns) == 0 {
+		return nil, nil
+	}
+	query := "SELECT " + j.quotedNames(columns) + " FROM " + j.name + s.where + " LIMIT 1"
+	result, err := j.out.Execute(ctx, query, bound(c.key[:s.keys]), true)
+	if err != nil || len(result.Rows) == 0 {
+		return nil, err
+	}
+	for i, value := range result.Rows[0] {
+		if value != nil {
+			present = append(present, columns[i])
+		}
+	}
+	return present, nil
+}
+
+func (t *table) quotedNames(columns []int) string {
+	return tableio.Quoted(sliceutil.Map(columns, func(i int) string { return t.columns[i].Name })...)
+}
+
 // addDeletion deletes the given columns with the timestamp of a change, or else its whole row.
 func (j *loadJob) addDeletion(c *change, s *scope, columns ...int) {
-	names := tableio.Quoted(sliceutil.Map(columns, func(i int) string { return j.columns[i].Name })...)
 	values := append(bound([][]byte{numberOrNull(c.timestamp)}), bound(c.key[:s.keys])...)
-	j.add(j.statement("DELETE "+names+" FROM "+j.name+" USING TIMESTAMP ?"+s.where), values)
+	j.add(j.statement("DELETE "+j.quotedNames(columns)+" FROM "+j.name+" USING TIMESTAMP ?"+s.where), values)
 }
 
 func bound(values [][]byte) []wire.Value {

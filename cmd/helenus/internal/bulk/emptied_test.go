@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -95,6 +96,62 @@ func TestEmptiedTableStaysEmpty(t *testing.T) {
 			})
 		}
 	}
+}
+
+// TestTruncatedTableComesBackWhole restores the snapshot of a table that was truncated in the middle of an update.
+func TestTruncatedTableComesBackWhole(t *testing.T) {
+	for _, nodes := range []int{1, 3} {
+		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
+			harness.Bubble(t, func(t *testing.T) {
+				b := newFilledBed(t, nodes)
+				e := b.edit("t", "f", "a = a + 'after'", "")
+				e.Jobs = 1
+				b.beforeWrite(&e.Server, "beforeafter", "TRUNCATE k.t")
+				b.fails(e, "truncated")
+				b.shows("SELECT JSON * FROM k.t", "")
+				tag := regexp.MustCompile(`truncated-\d+-t\b`).FindString(b.Tool(0, "listsnapshots"))
+				b.Tool(0, "--all-nodes import --snapshot "+tag+" k t")
+				values := map[string]int{}
+				for _, row := range b.run("SELECT a FROM k.t").Rows {
+					values[string(row[0])]++
+				}
+				if values["beforeafter"] != 9 || values["before"] != emptiedRows-9 {
+					t.Errorf("the restored table has the values %v", values)
+				}
+			})
+		})
+	}
+}
+
+// TestUnguardedWritesAreWithdrawn hides the connection's guard from the server, as if that were Cassandra.
+func TestUnguardedWritesAreWithdrawn(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newFilledBed(t, 1)
+		e := b.edit("t", "f", "a = a + 'after', l = [2]", "")
+		e.Jobs = 1
+		writes := 0
+		b.host(&e.Server, func(op wire.Opcode, body []byte) cql.ErrorCode {
+			if at := bytes.Index(body, []byte(wire.OptionTableGuard)); at >= 0 {
+				body[at] = 'X'
+			}
+			if op == wire.OpExecute && bytes.Contains(body, []byte("beforeafter")) {
+				writes++
+				if writes == 10 {
+					b.run("TRUNCATE k.t")
+				}
+			}
+			return 0
+		})
+		b.fails(e, "truncated")
+		b.shows("SELECT JSON * FROM k.t", "")
+		// Only the rows that were written after the TRUNCATE have a tombstone, which hides an older value.
+		for p := range emptiedRows {
+			b.run(fmt.Sprintf("UPDATE k.t USING TIMESTAMP 1 SET a = 'old' WHERE p = %d", p))
+		}
+		if rows := b.run("SELECT a FROM k.t").Rows; len(rows) != 9 {
+			t.Errorf("%d rows have no tombstone, want 9", len(rows))
+		}
+	})
 }
 
 func TestTruncationOfAnotherTableStopsNothing(t *testing.T) {

@@ -34,8 +34,10 @@ func newReplay(ctx context.Context, target *source) (*replay, error) {
 // loadOf returns the Load that replays a change file.
 func (r *replay) loadOf(file, rejects string) *Load {
 	r.applied.path = file + ".applied"
+	server := r.target.load.Server
+	server.Targets = r.watch.Guard(server.Targets)
 	return &Load{
-		Server: r.target.load.Server, TableName: r.target.load.TableName, Paths: []string{file}, Rejects: rejects, MaxRejects: -1, replay: r,
+		Server: server, TableName: r.target.load.TableName, Paths: []string{file}, Rejects: rejects, MaxRejects: -1, replay: r,
 		Read: rowfile.ReadOptions{Format: rowfile.Format{Name: rowfile.JSON}, Limit: maxChangeLine},
 	}
 }

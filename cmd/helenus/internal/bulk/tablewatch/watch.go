@@ -1,5 +1,5 @@
 // Package tablewatch notices that a table was truncated or dropped. Neither statement leaves tombstones, so a write with an older timestamp
-// would bring rows back. It uses only CQL.
+// would bring rows back. It works on any CQL server.
 package tablewatch
 
 import (
@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client/remote"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -119,6 +120,17 @@ func (t Table) truncationIn(rows [][][]byte) (int64, error) {
 		}
 	}
 	return 0, nil
+}
+
+// Guard returns targets whose connections Helenus keeps from writing once the table is truncated or dropped. Other servers do not.
+func (w *Watch) Guard(targets []remote.Target) []remote.Target {
+	guard := &cql.TableGuard{Since: w.since / 1000}
+	copy(guard.Table[:], w.table.ID)
+	guarded := slices.Clone(targets)
+	for i := range guarded {
+		guarded[i].Client.TableGuard = guard
+	}
+	return guarded
 }
 
 // Check returns an error that wraps ErrEmptied if the table was truncated or dropped since Begin. One node can tell, because all nodes take
