@@ -26,7 +26,7 @@ const (
 	youngCopy = 3 * time.Second
 )
 
-// undo imports the automatic snapshots of shop.orders by the name that the first node has given to its own, and then removes them.
+// undo imports the automatic snapshots of shop.orders by the name that the first node lists, and then removes them.
 func (r *ring) undo(kind string) {
 	name := regexp.MustCompile(kind + `-\d+-orders`).FindString(r.on(1, r.recipe("nodetool listsnapshots")))
 	r.on(1, r.recipe(importSnapshot, "NAME", name, "KEYSPACE TABLE", "shop orders"))
@@ -224,6 +224,44 @@ var recipes = []struct {
 		r.restart(2, "cd helenus-data && rm -rf "+strings.Join([]string{
 			r.recipe("helenus.format"), r.recipe("data.directories"), r.recipe("restore.pending"), r.recipe("restored.journal"), r.recipe("cdc_raw"),
 		}, " "))
+	}},
+	{"damaged protections", func(r *ring) {
+		r.down(2, syscall.SIGTERM)
+		r.on(2, "printf XXXX > helenus-data/"+r.recipe("protections"))
+		r.run("! "+usual(2), "")
+		r.up(2, protected+usual(2))
+	}},
+	{"a damaged permit for plain files", func(r *ring) {
+		r.run("helenus keygen node.key", "")
+		withKeys := func(keys string) string {
+			return protected + "HELENUS_ENCRYPTION_AT_REST='{keys: [" + keys + "]}' " + usual(2)
+		}
+		r.down(2, syscall.SIGTERM)
+		r.up(2, withKeys("{file: node.key}"))
+		r.down(2, syscall.SIGTERM)
+		r.on(2, "cd helenus-data && test -f plain.permit && printf XXXX > "+r.recipe("plain.permit"))
+		r.run("! "+withKeys("{file: node.key}"), "")
+		r.up(2, withKeys("{file: node.key}, "+r.recipe("plain")))
+		r.awaitUp()
+		r.awaitRows("CONSISTENCY ALL;"+orders, ringRows)
+		// The later recipes start the node without a key.
+		r.down(2, syscall.SIGTERM)
+		r.up(2, withKeys("plain, {file: node.key}"))
+		r.on(2, "nodetool reencrypt")
+		r.restart(2, "true")
+	}},
+	{"new and swapped addresses", func(r *ring) {
+		for _, ends := range [][]int{{11, 12, 13}, {11, 13, 12}, machines} {
+			for _, n := range machines {
+				r.down(n, syscall.SIGTERM)
+			}
+			for i, n := range machines {
+				moved := strings.NewReplacer("--internode-address "+host(n), "--internode-address "+host(ends[i]), "--seeds "+host(1), "--seeds "+host(ends[0]))
+				r.up(n, protected+moved.Replace(usual(n)))
+			}
+			r.awaitUp()
+			r.awaitRows("CONSISTENCY ALL;"+orders, ringRows)
+		}
 	}},
 	{"a lost password", func(r *ring) {
 		r.password = "a-new-one"
