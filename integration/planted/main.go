@@ -225,7 +225,7 @@ type trial struct {
 }
 
 func trials(seeds int) (all []trial) {
-	for _, x := range slices.Concat(bugs, migrationBugs, transactionBugs, feedBugs, repairBugs, refillBugs, debtBugs, replicaBugs, firstStartBugs, leftoverBugs, growthBugs, crowdedBugs, writeBugs, syncBugs, viewBugs) {
+	for _, x := range slices.Concat(bugs, migrationBugs, transactionBugs, feedBugs, repairBugs, refillBugs, debtBugs, replicaBugs, firstStartBugs, leftoverBugs, growthBugs, crowdedBugs, writeBugs, syncBugs, viewBugs, emptiedBugs) {
 		all = append(all, trial{x.name, x.edits(), func(b *builder) (string, string, error) { return x.plant(b, seeds) }})
 	}
 	for _, m := range safeguards {
