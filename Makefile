@@ -21,7 +21,7 @@ test-integration: export GOFLAGS += -trimpath
 .DEFAULT_GOAL := help
 
 # Every day
-.PHONY: help build links run demo cluster test lint fmt docs ci clean
+.PHONY: help build links run demo cluster test cover lint fmt docs ci clean
 
 help:
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-12s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -49,6 +49,17 @@ ifeq ($(TIER),1)
 else
 	@$(MAKE) --no-print-directory -k -j$(if $(filter 2,$(TIER)),2,1) test-module test-integration test-race
 endif
+
+cover: export CGO_ENABLED = 0
+cover: COVER = $(CURDIR)/.cache/cover
+cover: ## show the share of each layer's statements that make test runs; .cache/cover/profile has the lines
+	rm -rf $(COVER) && mkdir -p $(COVER)/counters
+	$(TEST) -tags invariants -parallel 4 -coverpkg=./... ./... -args -test.gocoverdir=$(COVER)/counters | sed 's/\tcoverage:.*//'
+	$(GO) build -trimpath -tags invariants -coverpkg=./... -o $(COVER)/helenus ./cmd/helenus
+	cd integration && GOCOVERDIR=$(COVER)/counters HELENUS_BIN=$(COVER)/helenus $(TEST) -count=1 ./smoke ./oracle
+	$(GO) tool covdata textfmt -i $(COVER)/counters -o $(COVER)/profile
+	@awk 'NR > 1 { layer = split($$1, path, "/") > 4 ? path[4] : "."; all[layer] += $$2; if ($$3 > 0) run[layer] += $$2 } \
+		END { for (layer in all) printf "%-12s %3.0f %% of %6d statements\n", layer, 100 * run[layer] / all[layer], all[layer] }' $(COVER)/profile | sort
 
 lint: ## run go vet, and check the formatting
 	$(GO) vet ./...
@@ -117,9 +128,9 @@ restart wide:
 test-module:
 	$(TEST) -tags invariants -parallel 4 ./...
 
-# A short test of the real program with a real driver.
+# A short test of the real program with a real driver, and Cassandra's recorded answers, which are the main test of the planner.
 test-smoke: build
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(TEST) -count=1 ./smoke
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(TEST) -count=1 ./smoke ./oracle
 
 # The real program with drivers, rings and recorded answers of Cassandra. Most of these tests wait for their nodes, so several run at once.
 test-integration: build
@@ -207,12 +218,16 @@ release-test: $(GRADLE)/gradle
 	micromamba create -q -y --no-deps -p $(CURDIR)/.cache/gradle -c conda-forge gradle=9
 
 # The further linters of CI
-.PHONY: golangci pylint console-lint jslint actionlint
+.PHONY: golangci shapes pylint console-lint jslint actionlint
 
 # The first run compiles the linters of .golangci.yml for minutes.
 golangci:
 	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run
 	cd integration && $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run -c ../.golangci.yml
+
+# This refuses compressed Go in the lines that were added or changed after the named commit.
+shapes:
+	$(GO) -C integration run ./shapes .. ffa61b25
 
 # ruff and mypy check the Python package, the benchmarks, the tutorial and the reader of encrypted files.
 pylint:

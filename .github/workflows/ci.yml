@@ -21,6 +21,8 @@ jobs:
       CHROMIUM: /usr/bin/google-chrome
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # make shapes compares with an older commit
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
