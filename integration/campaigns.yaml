@@ -129,7 +129,7 @@ campaigns:
     takes: half an hour
     schedule: nightly
     seeds: 50
-    tests: [storage, storage/commitlog, storage/compaction, storage/internal/index, storage/internal/memtable, storage/internal/slab, storage/sstable]
+    tests: [storage, storage/commitlog, storage/compaction, storage/index/legacy, storage/internal/memtable, storage/internal/slab, storage/sstable]
 
   # The cluster in the simulator and in virtual time
 
@@ -583,7 +583,7 @@ campaigns:
     takes: a minute
     schedule: weekly
     apt: qemu-user
-    run: GOARCH=arm64 $GO test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
+    run: GOARCH=arm64 $GO test -exec qemu-aarch64 ./storage/index/vector -run Kernels -count=1 -v
 
   - name: installs
     shows: Each file of a release installs and works as users would have it, and tools can run the images.

@@ -27,11 +27,11 @@ import (
 	"github.com/helenusdb/helenus/storage/counterid"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/index/legacy/pruning"
+	"github.com/helenusdb/helenus/storage/index/sai/build"
 	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/internal/cache"
-	"github.com/helenusdb/helenus/storage/internal/indexing"
 	"github.com/helenusdb/helenus/storage/internal/intent"
-	"github.com/helenusdb/helenus/storage/internal/pruning"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/reading"
@@ -71,7 +71,7 @@ type Engine struct {
 	ttls       manifest.TTLs
 	history    *manifest.History // nil for an in-memory engine
 	tables     *table.Set
-	indexer    *indexing.Indexer
+	indexer    *build.Indexer
 	pruner     *pruning.Pruner
 	reader     *reading.Reader
 	transfers  *transfer.Service
@@ -184,7 +184,7 @@ func (e *Engine) assemble() {
 	e.notices = newNotices(e)
 	e.arrivals = arrivals.New(e.tables, o.Partitioner, e.compactions)
 	e.counterIDs = counterid.Open(counterid.Options{FS: o.FS, Dir: e.dir, LogDir: e.logDir, Partitioner: o.Partitioner, Log: o.Log, Random: o.Random})
-	e.indexer = indexing.New(e.tables, e.bg, indexing.Options{Partitioner: o.Partitioner, MemtableSpace: o.MemtableSpace, Ready: e.ready.Load})
+	e.indexer = build.New(e.tables, e.bg, build.Options{Partitioner: o.Partitioner, MemtableSpace: o.MemtableSpace, Ready: e.ready.Load})
 	e.pruner = &pruning.Pruner{
 		Tables: e.tables, Compactions: e.compactions, MemtableSpace: o.MemtableSpace, Now: o.now,
 		Fill: func(ctx context.Context, id schema.UUID, name string, step func(int) error) error {
@@ -360,7 +360,7 @@ func (e *Engine) Close() error {
 }
 
 // Indexer returns the builder of storage-attached and SASI indexes.
-func (e *Engine) Indexer() *indexing.Indexer { return e.indexer }
+func (e *Engine) Indexer() *build.Indexer { return e.indexer }
 
 // HasFiles reports whether the engine keeps SSTables. An engine that keeps its data only in memory can neither send nor receive SSTables.
 func (e *Engine) HasFiles() bool { return e.dir != "" }

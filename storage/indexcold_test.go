@@ -15,12 +15,12 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
-	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/index/sai"
+	"github.com/helenusdb/helenus/storage/index/vector"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
-	"github.com/helenusdb/helenus/storage/vector"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -305,7 +305,7 @@ func TestIndexesShareDescriptors(t *testing.T) {
 	if err = errors.Join(err, e.RebuildIndex(t.Context(), s.ID, s.Indexes[0].Name)); err != nil {
 		t.Fatal(err)
 	}
-	if len(collect(t, it, s.Table, 0)) != 160 || slices.ContainsFunc(searched, func(f *attached.File) bool { return f.Damage() != nil }) {
+	if len(collect(t, it, s.Table, 0)) != 160 || slices.ContainsFunc(searched, func(f *sai.File) bool { return f.Damage() != nil }) {
 		t.Error("the search has lost its files")
 	}
 }

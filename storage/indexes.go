@@ -8,7 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index/legacy"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
 )
@@ -162,7 +162,7 @@ func (e *Engine) rebuildIndexes(st *table.Store) {
 // changeIndexes finishes a change of a store's classic (not storage-attached) indexes. The parameter "old" lists the indexes from before
 // the change. changeIndexes frees the dropped indexes, and registers the new indexes with the compaction manager. If the table is empty,
 // it also marks the new indexes as built.
-func (e *Engine) changeIndexes(old []*index.Index, st *table.Store) {
+func (e *Engine) changeIndexes(old []*legacy.Index, st *table.Store) {
 	v := st.Current()
 	empty := v.Empty()
 	if empty {
@@ -172,7 +172,7 @@ func (e *Engine) changeIndexes(old []*index.Index, st *table.Store) {
 		return
 	}
 	e.dropIndexes(old, v.Indexes)
-	var added []*index.Index
+	var added []*legacy.Index
 	for _, x := range v.Indexes {
 		if !slices.Contains(old, x) {
 			added = append(added, x)
@@ -185,7 +185,7 @@ func (e *Engine) changeIndexes(old []*index.Index, st *table.Store) {
 }
 
 // dropIndexes frees the stores of dropped indexes.
-func (e *Engine) dropIndexes(old, next []*index.Index) {
+func (e *Engine) dropIndexes(old, next []*legacy.Index) {
 	kept := map[*table.Store]bool{}
 	for _, x := range next {
 		kept[table.StoreOf(x)] = true

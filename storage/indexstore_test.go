@@ -13,7 +13,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/index/legacy"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -157,7 +158,7 @@ func TestIndexEntries(t *testing.T) {
 		table := withIndexes(plain, x)
 		opts := Options{FS: vfs.NewMem(), Sync: SyncBatch}
 		e, _ := mustOpen(t, "/d", opts, table)
-		model := index.New(table, x)
+		model := legacy.New(table, x)
 		value := func() []byte {
 			if n := r.IntN(4); n > 0 {
 				return []byte(strings.Repeat("v", n-1))

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index/legacy"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -177,7 +177,7 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 // SSTables. A file counts as replaced if it is newer than the manifest's last edit. So at startup, this function must run before any other
 // edit of the manifest. If another edit came first and the node then crashed, the next start would miss the replacement.
 func (e *Engine) voidReplacedIndexes() error {
-	var void []*index.Index
+	var void []*legacy.Index
 	for st := range e.tables.All().Values() {
 		if list := st.Current().Indexes; len(list) > 0 && st.HasReplacedFiles() {
 			void = append(void, list...)

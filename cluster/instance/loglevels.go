@@ -91,8 +91,8 @@ var cassandraPackages = map[string]string{
 	"cluster/admin":               "tools", "cluster/peers/gossip": "gms", "cluster/antientropy/hint": "hints",
 	"cluster/messaging": "net", "cluster/metadata": "schema", "cluster/ring": "locator", "cql/auth": "auth",
 	"cql/server": "transport", "planner/session": "cql3", "planner/exec": "cql3", "storage": "db", "storage/commitlog": "db.commitlog",
-	"storage/compaction": "db.compaction", "storage/internal/index": "index", "storage/sstable": "io.sstable",
-	"storage/archive": "db", "storage/internal/background": "db", "storage/folder": "db", "storage/internal/indexing": "db", "storage/manifest": "db",
+	"storage/compaction": "db.compaction", "storage/index/legacy": "index", "storage/sstable": "io.sstable",
+	"storage/archive": "db", "storage/internal/background": "db", "storage/folder": "db", "storage/index/sai/build": "db", "storage/manifest": "db",
 	"storage/counterid": "db", "storage/logfolder": "db.commitlog", "storage/offline": "db", "storage/stall": "db",
 	"storage/notice": "db", "storage/reading": "db", "storage/savedcache": "db", "storage/snapshot": "db", "storage/table": "db", "storage/transfer": "db",
 }

@@ -39,7 +39,7 @@ var allowedImports = map[string]string{
 	"cluster/admin/largest":  "cluster/admin cql/schema storage/request storage/sstable storage/table",
 	"cluster/admin/sampling": "cluster/admin cql/schema storage/request storage/sampler",
 	"cluster/admin/system": "cluster/admin cluster/peers/gossip cluster/topology/stream cql cql/schema cql/statements cql/token cql/types " +
-		"storage/attached storage/compaction storage/request storage/row",
+		"storage/index/sai storage/compaction storage/request storage/row",
 
 	"cluster/antientropy/hint": "cluster/messaging cql/schema storage/format storage/vfs",
 	"cluster/antientropy/hint/hintpart": "cluster/admin cluster/admin/metrics cluster/admin/system cluster/antientropy/hint " +
@@ -353,16 +353,14 @@ var allowedImports = map[string]string{
 		"internal/latency parser parser/ast planner planner/access planner/exec planner/function planner/impact storage/request",
 
 	"storage": "cql cql/guardrail cql/schema cql/token storage/archive storage/arrivals storage/cdc storage/commitlog storage/compaction " +
-		"storage/counterid storage/folder storage/format storage/internal/background storage/internal/cache storage/internal/index " +
-		"storage/internal/indexing storage/internal/intent storage/internal/materialized storage/internal/pruning storage/manifest " +
-		"storage/merge storage/notice storage/reading storage/request storage/row storage/sampler storage/savedcache storage/smallfile " +
-		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs storage/viewdiff",
+		"storage/counterid storage/folder storage/format storage/index/legacy storage/index/legacy/pruning storage/index/sai/build " +
+		"storage/internal/background storage/internal/cache storage/internal/intent storage/internal/materialized storage/manifest storage/merge " +
+		"storage/notice storage/reading storage/request storage/row storage/sampler storage/savedcache storage/smallfile storage/snapshot " +
+		"storage/sstable storage/table storage/transfer storage/vfs storage/viewdiff",
 	"storage/answer": "cql/schema cql/token storage/merge storage/request storage/row",
 	"storage/archive": "cql/schema storage/commitlog storage/crypt storage/format storage/internal/background storage/notice " +
 		"storage/request storage/row storage/vfs",
-	"storage/arrivals": "cql/schema cql/token storage/compaction storage/row storage/smallfile storage/table storage/vfs",
-	"storage/attached": "cql/schema cql/token cql/types storage/internal/cache storage/internal/index storage/internal/slab " +
-		"storage/request storage/row storage/sstable storage/vector storage/vfs",
+	"storage/arrivals":   "cql/schema cql/token storage/compaction storage/row storage/smallfile storage/table storage/vfs",
 	"storage/cdc":        "cql/schema cql/types storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/commitlog":  "storage/format storage/vfs",
 	"storage/compaction": "cql/guardrail cql/schema cql/token storage/merge storage/row storage/sstable storage/vfs",
@@ -371,20 +369,24 @@ var allowedImports = map[string]string{
 	"storage/disks":      "storage/smallfile storage/sstable storage/vfs",
 	"storage/folder": "cql/schema storage/commitlog storage/crypt storage/format storage/internal/background storage/manifest " +
 		"storage/smallfile storage/sstable storage/vfs",
-	"storage/format":              "storage/smallfile storage/vfs",
-	"storage/internal/background": "storage/commitlog",
-	"storage/internal/cache":      "storage/internal/prefetch",
-	"storage/internal/columnar":   "",
-	"storage/internal/index":      "cql/schema cql/token cql/types storage/internal/slab storage/request storage/row",
-	"storage/internal/indexing": "cql/schema cql/token storage/attached storage/compaction storage/internal/background storage/request " +
+	"storage/format":               "storage/smallfile storage/vfs",
+	"storage/index":                "cql/schema cql/token cql/types storage/row",
+	"storage/index/legacy":         "cql/schema cql/token cql/types storage/index storage/internal/slab storage/request storage/row",
+	"storage/index/legacy/pruning": "cql/schema storage/compaction storage/index/legacy storage/table",
+	"storage/index/sai": "cql/schema cql/token cql/types storage/index storage/index/legacy storage/index/vector storage/internal/cache " +
+		"storage/internal/slab storage/request storage/row storage/sstable storage/vfs",
+	"storage/index/sai/build": "cql/schema cql/token storage/compaction storage/index/sai storage/internal/background storage/request " +
 		"storage/row storage/sstable storage/table",
+	"storage/index/vector":          "storage/internal/prefetch",
+	"storage/internal/background":   "storage/commitlog",
+	"storage/internal/cache":        "storage/internal/prefetch",
+	"storage/internal/columnar":     "",
 	"storage/internal/intent":       "cql/schema storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/internal/interval":     "",
 	"storage/viewdiff":              "cql/schema cql/token storage/internal/materialized storage/request storage/row",
 	"storage/internal/materialized": "cql cql/schema cql/token storage/request storage/row",
 	"storage/internal/memtable":     "cql/schema cql/token cql/types storage/internal/slab storage/request storage/row",
 	"storage/internal/prefetch":     "",
-	"storage/internal/pruning":      "cql/schema storage/compaction storage/internal/index storage/table",
 	"storage/internal/rowcache":     "cql/schema cql/token storage/row",
 	"storage/internal/slab":         "storage/internal/prefetch",
 	"storage/internal/tabletest": "cql/schema cql/token cql/types storage/folder storage/internal/background storage/manifest " +
@@ -397,9 +399,9 @@ var allowedImports = map[string]string{
 	"storage/offline": "cql/schema cql/types storage/commitlog storage/compaction storage/counterid storage/folder storage/format " +
 		"storage/internal/memtable storage/manifest storage/merge storage/notice storage/request storage/row storage/snapshot storage/sstable " +
 		"storage/table storage/vfs",
-	"storage/reading": "cql cql/guardrail cql/schema cql/token internal/latency storage/answer storage/attached storage/compaction " +
-		"storage/internal/index storage/internal/indexing storage/internal/interval storage/internal/rowcache storage/manifest storage/merge " +
-		"storage/request storage/row storage/sampler storage/sstable storage/table",
+	"storage/reading": "cql cql/guardrail cql/schema cql/token internal/latency storage/answer storage/compaction storage/index " +
+		"storage/index/legacy storage/index/sai storage/index/sai/build storage/internal/interval storage/internal/rowcache storage/manifest " +
+		"storage/merge storage/request storage/row storage/sampler storage/sstable storage/table",
 	"storage/request": "cql cql/schema cql/token cql/types storage/row",
 	"storage/reserve": "storage/vfs",
 	"storage/row":     "cql/schema cql/token cql/types",
@@ -412,13 +414,12 @@ var allowedImports = map[string]string{
 	"storage/sstable": "cql/guardrail cql/schema cql/token cql/types storage/crypt storage/internal/cache storage/internal/columnar " +
 		"storage/internal/prefetch storage/row storage/vfs",
 	"storage/stall": "storage/vfs",
-	"storage/table": "cql/guardrail cql/schema cql/token cql/types internal/latency storage/attached storage/commitlog storage/compaction " +
-		"storage/folder storage/internal/background storage/internal/cache storage/internal/index storage/internal/interval " +
+	"storage/table": "cql/guardrail cql/schema cql/token cql/types internal/latency storage/commitlog storage/compaction storage/folder " +
+		"storage/index storage/index/legacy storage/index/sai storage/internal/background storage/internal/cache storage/internal/interval " +
 		"storage/internal/memtable storage/manifest storage/merge storage/request storage/row storage/sstable storage/vfs",
 	"storage/transfer": "cql/schema cql/token storage/commitlog storage/disks storage/folder storage/manifest storage/merge " +
 		"storage/request storage/row storage/sstable storage/table storage/vfs",
-	"storage/vector": "storage/internal/prefetch",
-	"storage/vfs":    "",
+	"storage/vfs": "",
 }
 
 // TestImports checks each import against allowedImports. It walks the tree in this process: a test that asked the go command

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/storage/vector"
+	"github.com/helenusdb/helenus/storage/index/vector"
 )
 
 // vectorSet has the rows of a table and the queries for it.

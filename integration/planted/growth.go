@@ -3,7 +3,7 @@ package main
 const (
 	unmixFile       = "storage/compaction/unmix.go"
 	blockedFile     = "storage/compaction/blocked.go"
-	pruningFile     = "storage/internal/pruning/pruning.go"
+	pruningFile     = "storage/index/legacy/pruning/pruning.go"
 	hintRoomFile    = "cluster/antientropy/hint/room.go"
 	compactionTests = "./storage/compaction"
 )

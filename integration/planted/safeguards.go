@@ -89,7 +89,7 @@ var safeguards = []safeguard{
 		{"cluster/tables/truncation/truncate.go", "defer tr.opts.LendReserve(ids...)()", "_ = tr.opts.Engine.Truncate(table, nil)"},
 	}},
 	{"week: searches believe a damaged index file", "badindex", "alone:45 badindex:989", []edit{
-		{"storage/attached/pages.go", "if crc32.Update(w.Seed, castagnoli, b) != sum {", "if crc32.Update(w.Seed, castagnoli, b) != sum && len(b) == 0 {"},
+		{"storage/index/sai/pages.go", "if crc32.Update(w.Seed, castagnoli, b) != sum {", "if crc32.Update(w.Seed, castagnoli, b) != sum && len(b) == 0 {"},
 	}},
 }
 

@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/table"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/cost"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
-	"github.com/helenusdb/helenus/storage/attached"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/index/sai"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -17,7 +17,7 @@ import (
 // best serves a ranked read. It returns the best rows or their briefs, and reports the statistics of the words.
 func (a *attachedRead) best() (row.Iterator, error) {
 	r := a.read
-	var leaders *attached.Leaders
+	var leaders *sai.Leaders
 	for i := 0; i < len(r.Keys) || i == 0 && r.Keys == nil; i++ {
 		one := *a
 		if len(r.Keys) > 1 {
@@ -31,19 +31,19 @@ func (a *attachedRead) best() (row.Iterator, error) {
 			return nil, err
 		}
 	}
-	var best []*attached.Leader
+	var best []*sai.Leader
 	if leaders != nil {
 		best = leaders.Best()
 	}
 	if r.Nearest.Brief {
 		return &briefs{table: r.Table, left: best}, nil
 	}
-	found := nearest(sliceutil.Map(best, func(x *attached.Leader) index.Entry { return x.Entry }))
+	found := nearest(sliceutil.Map(best, func(x *sai.Leader) index.Entry { return x.Entry }))
 	return a.matches(a.reader.newIndexScan(a.ctx, r, a.store, &found), nil)
 }
 
 // rank offers the rows of a range or of one partition to the leaders, which it creates if they are nil.
-func (a *attachedRead) rank(leaders *attached.Leaders) (*attached.Leaders, error) {
+func (a *attachedRead) rank(leaders *sai.Leaders) (*sai.Leaders, error) {
 	r := a.read
 	if err := a.begin(); err != nil {
 		return nil, err
@@ -55,14 +55,14 @@ func (a *attachedRead) rank(leaders *attached.Leaders) (*attached.Leaders, error
 		}
 	}
 	if leaders == nil {
-		leaders = attached.NewLeaders(r)
+		leaders = sai.NewLeaders(r)
 	}
-	ok, err := a.search.Nearest(leaders, attached.Rows{Read: a.matching, Announce: a.announce})
+	ok, err := a.search.Nearest(leaders, sai.Rows{Read: a.matching, Announce: a.announce})
 	a.closeNear()
 	a.noteDamage()
 	var it row.Iterator
 	switch {
-	case errors.Is(err, attached.ErrUnusable), errors.Is(err, attached.ErrDropped):
+	case errors.Is(err, sai.ErrUnusable), errors.Is(err, sai.ErrDropped):
 		err = nil
 	case err != nil || ok:
 		return leaders, err
@@ -126,9 +126,9 @@ func (*nearest) close() {}
 // briefs iterates over the best rows of a ranked search in the form of request.Nearest.Brief.
 type briefs struct {
 	table *schema.Table
-	left  []*attached.Leader
+	left  []*sai.Leader
 	// first is the first row of the current partition.
-	first *attached.Leader
+	first *sai.Leader
 	row   row.Row
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/storage/compaction"
-	"github.com/helenusdb/helenus/storage/internal/indexing"
+	"github.com/helenusdb/helenus/storage/index/sai/build"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sampler"
@@ -43,13 +43,13 @@ type Options struct {
 type Reader struct {
 	opts     Options
 	tables   *table.Set
-	indexer  *indexing.Indexer
+	indexer  *build.Indexer
 	samplers *sampler.Set
 	finders  sync.Pool // *finders
 }
 
 // New returns a Reader for the given tables. The Reader reports its reads to the given samplers.
-func New(tables *table.Set, indexer *indexing.Indexer, samplers *sampler.Set, o Options) *Reader {
+func New(tables *table.Set, indexer *build.Indexer, samplers *sampler.Set, o Options) *Reader {
 	return &Reader{opts: o, tables: tables, indexer: indexer, samplers: samplers, finders: sync.Pool{New: func() any { return new(finders) }}}
 }
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/internal/sliceutil"
-	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/index/sai"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -64,7 +64,7 @@ func (st *Store) freezeLocked(next *Memtable, seq uint64) *Memtable {
 	st.swap(func(v *State) {
 		// The table may have been altered since the new memtable was created.
 		if t := st.Schema(); next.Layout().Table != t {
-			next.redefine(t, attached.Of(t))
+			next.redefine(t, sai.Of(t))
 		}
 		v.Frozen = append(slices.Clip(v.Frozen), m)
 		v.Mem = next

@@ -13,7 +13,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/index/legacy"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -106,7 +107,7 @@ func indexID(t *schema.Table, def *schema.Index) schema.UUID {
 	b := append([]byte("index"), t.ID[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(def.Column.ID))
 	b = append(b, byte(def.Target), byte(def.Column.Kind))
-	if index.KeysByTerm(def) {
+	if legacy.KeysByTerm(def) {
 		b = append(b, 0) // no name begins with this byte
 	}
 	sum := sha256.Sum256(append(b, def.Name...))
@@ -166,22 +167,22 @@ func (x *indexEntries) write(value []byte, e *index.Entry, put func(*request.Bui
 	x.set.bg.Report(mem.Apply(&m), "write of an index")
 }
 
-// Add implements index.Entries. The caller must hold Set.gate.
+// Add implements legacy.Entries. The caller must hold Set.gate.
 func (x *indexEntries) Add(value []byte, e index.Entry) {
 	x.write(value, &e, func(b *request.Builder, tick int64) { b.Liveness(row.Liveness{Timestamp: tick, Expiry: row.NoLocal}) })
 }
 
-// Remove implements index.Entries. The caller must hold Set.gate.
+// Remove implements legacy.Entries. The caller must hold Set.gate.
 func (x *indexEntries) Remove(value []byte, e index.Entry) {
 	x.write(value, &e, func(b *request.Builder, tick int64) {
 		b.DeleteRow(row.Deletion{Timestamp: tick, Local: time.Now().Unix()})
 	})
 }
 
-// Bytes implements index.Entries.
+// Bytes implements legacy.Entries.
 func (x *indexEntries) Bytes() int64 { return x.store.Current().MemtableBytes() }
 
-// Page implements index.Entries.
+// Page implements legacy.Entries.
 func (x *indexEntries) Page(dst []index.Entry, value []byte, from index.Entry, inclusive bool, limit int) ([]index.Entry, error) {
 	t := x.store.Schema()
 	start := row.Bound{Values: x.clustering(&from), Inclusive: inclusive}

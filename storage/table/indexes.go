@@ -7,19 +7,19 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index/legacy"
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
 // newIndexes returns the classic indexes of the table t. The parameter "old" lists the table's previous indexes, of which the unchanged
 // ones are reused. The parameter "dir" is the folder of the base table.
-func (ts *Set) newIndexes(t *schema.Table, dir string, old []*index.Index) []*index.Index {
-	var out []*index.Index
+func (ts *Set) newIndexes(t *schema.Table, dir string, old []*legacy.Index) []*legacy.Index {
+	var out []*legacy.Index
 	for _, def := range t.Indexes {
 		if !def.IsClassic() {
 			continue
 		}
-		var x *index.Index
+		var x *legacy.Index
 		for _, o := range old {
 			if o.Definition.SameEntries(def) {
 				x = o
@@ -28,9 +28,9 @@ func (ts *Set) newIndexes(t *schema.Table, dir string, old []*index.Index) []*in
 		switch {
 		case x != nil:
 		case ts.root.Dir == "":
-			x = index.New(t, def)
+			x = legacy.New(t, def)
 		default:
-			x = index.Over(t, def, ts.newIndexEntries(t, def, dir))
+			x = legacy.Over(t, def, ts.newIndexEntries(t, def, dir))
 		}
 		out = append(out, x)
 	}
@@ -42,24 +42,24 @@ func (st *Store) BeginRebuild() {
 	st.swap(func(v *State) {
 		v.Indexes, v.Rebuilding = slices.Clone(v.Indexes), true
 		for i, x := range v.Indexes {
-			v.Indexes[i] = index.Over(st.Schema(), x.Current(), x.Entries())
+			v.Indexes[i] = legacy.Over(st.Schema(), x.Current(), x.Entries())
 		}
 	})
 }
 
 // EndRebuild says that the classic indexes are built again. It does nothing if another rebuild has begun.
 func (st *Store) EndRebuild() {
-	st.swap(func(v *State) { v.Rebuilding = v.Rebuilding && !sliceutil.All(v.Indexes, (*index.Index).Built) })
+	st.swap(func(v *State) { v.Rebuilding = v.Rebuilding && !sliceutil.All(v.Indexes, (*legacy.Index).Built) })
 }
 
 // emptyIndexes returns new, empty replacements of indexes. They count as built.
-func emptyIndexes(list []*index.Index, t *schema.Table) []*index.Index {
-	out := make([]*index.Index, len(list))
+func emptyIndexes(list []*legacy.Index, t *schema.Table) []*legacy.Index {
+	out := make([]*legacy.Index, len(list))
 	for i, x := range list {
 		if StoreOf(x) == nil {
-			out[i] = index.New(t, x.Current())
+			out[i] = legacy.New(t, x.Current())
 		} else {
-			out[i] = index.Over(t, x.Current(), x.Entries())
+			out[i] = legacy.Over(t, x.Current(), x.Entries())
 		}
 		out[i].SetBuilt()
 	}
@@ -78,7 +78,7 @@ func (v *State) IndexStores() []*Store {
 }
 
 // StoreOf returns the store of an index's hidden table. It returns nil for an index that is kept only in memory.
-func StoreOf(x *index.Index) *Store {
+func StoreOf(x *legacy.Index) *Store {
 	if entries, ok := x.Entries().(*indexEntries); ok {
 		return entries.store
 	}
@@ -101,7 +101,7 @@ func (ts *Set) keepBuilt(ctx context.Context, st *Store, complete bool) error {
 	if ts.manifest == nil || len(all) == 0 {
 		return nil
 	}
-	built := sliceutil.Filter(all, (*index.Index).Built)
+	built := sliceutil.Filter(all, (*legacy.Index).Built)
 	if err := ts.Flush(ctx, []*Store{st}); err != nil || !complete {
 		return err
 	}
@@ -118,7 +118,7 @@ func (ts *Set) keepBuilt(ctx context.Context, st *Store, complete bool) error {
 }
 
 // NoteBuilt records in the manifest whether indexes are built.
-func (ts *Set) NoteBuilt(list []*index.Index, built bool) error {
+func (ts *Set) NoteBuilt(list []*legacy.Index, built bool) error {
 	var ed manifest.Edit
 	for _, x := range list {
 		if s := StoreOf(x); s != nil {

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/internal/event"
-	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/index/sai"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -22,12 +22,12 @@ import (
 type fileIndexes struct {
 	once    sync.Once  // opens the file that was there
 	writing sync.Mutex // held while the file is replaced
-	file    atomic.Pointer[attached.File]
+	file    atomic.Pointer[sai.File]
 	size    atomic.Int64
 }
 
 // set replaces the open index file with x, which may be nil. The old file is closed as soon as no search holds it.
-func (i *fileIndexes) set(x *attached.File) {
+func (i *fileIndexes) set(x *sai.File) {
 	old := i.file.Swap(x)
 	// If a search still uses the old index file, keep that file's descriptor open. The search holds no reference to the SSTable, so the
 	// SSTable's files may be deleted at any time.
@@ -40,7 +40,7 @@ func (i *fileIndexes) set(x *attached.File) {
 func (f *File) indexName() string { return path.Join(f.dir, f.Descriptor().File(sstable.CompAttached)) }
 
 // Indexes returns the index file, or nil. Its bytes may be read only within UpdateIndexes.
-func (f *File) Indexes() *attached.File {
+func (f *File) Indexes() *sai.File {
 	f.indexes.once.Do(func() {
 		if f.indexes.size.Load() > 0 {
 			f.forsakeIndexes(f.openIndexes())
@@ -50,7 +50,7 @@ func (f *File) Indexes() *attached.File {
 }
 
 // HoldIndexes returns the index file for a search, or nil if there is none. The caller must release the file.
-func (f *File) HoldIndexes() *attached.File {
+func (f *File) HoldIndexes() *sai.File {
 	for {
 		// The call of Hold fails if the file was just replaced. The loop then takes the new file.
 		if x := f.Indexes(); x == nil || x.Hold() {
@@ -73,7 +73,7 @@ func (f *File) openIndexes() error {
 		return err
 	}
 	o := &f.store.set.opts
-	x, err := attached.Open(f.fs, f.dir, f.Descriptor().File(sstable.CompAttached), attached.Options{
+	x, err := sai.Open(f.fs, f.dir, f.Descriptor().File(sstable.CompAttached), sai.Options{
 		Of: of, Partitioner: o.Partitioner, Budget: o.Budget, Cache: o.Cache, Waits: o.Waits, Handles: o.Handles,
 	})
 	if err == nil {
@@ -171,7 +171,7 @@ func (f *File) VerifyIndexes() bool {
 	}
 	in, err := f.fs.Open(f.indexName())
 	if err == nil {
-		if err = errors.Join(attached.Verify(in), in.Close()); err != nil {
+		if err = errors.Join(sai.Verify(in), in.Close()); err != nil {
 			err = fmt.Errorf("%s: %w", f.indexName(), err)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/index/sai"
 	"github.com/helenusdb/helenus/storage/internal/memtable"
 )
 
@@ -13,7 +13,7 @@ import (
 // flush.
 type Memtable struct {
 	*memtable.Table
-	Attached attached.Memtable
+	Attached sai.Memtable
 	Born     time.Time
 	// Filling is the time when the maintenance loop first saw data in the memtable, or last found it too small to flush.
 	Filling time.Time
@@ -55,7 +55,7 @@ type attempt struct {
 // the size of the previous memtable, or 0.
 func newMemtable(t *schema.Table, expected int64) *Memtable {
 	m := &Memtable{Table: memtable.NewFor(t, expected), Born: time.Now()}
-	m.Attached.Define(attached.Of(t), true)
+	m.Attached.Define(sai.Of(t), true)
 	return m
 }
 
@@ -72,7 +72,7 @@ func (m *Memtable) Size() int64 {
 }
 
 // redefine gives the memtable a new definition of its table. No write may run during the call.
-func (m *Memtable) redefine(t *schema.Table, indexes []*attached.Index) {
+func (m *Memtable) redefine(t *schema.Table, indexes []*sai.Index) {
 	m.SetSchema(t)
 	m.Attached.Define(indexes, m.Empty())
 }

@@ -5,18 +5,18 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/attached"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index/legacy"
+	"github.com/helenusdb/helenus/storage/index/sai"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
 // Replace changes the schema while no write is in progress. The parameter "next" holds the stores of the new schema. The parameters
 // "before" and "after" hold the old and the new table definitions. The map "changed" gives the new definition for each altered table's
 // store. Replace returns the classic indexes that the altered tables had under the old schema.
-func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Store]*schema.Table) map[*Store][]*index.Index {
+func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Store]*schema.Table) map[*Store][]*legacy.Index {
 	ts.indexed.Store(indexedAfter(*ts.indexed.Load(), before, after, next))
 	changes := make(map[*Store]func(*State), len(changed))
-	indexes := make(map[*Store][]*index.Index, len(changed))
+	indexes := make(map[*Store][]*legacy.Index, len(changed))
 	// The hidden table of an index has the clustering types of its base table, so it changes too.
 	tables := maps.Clone(changed)
 	for st, t := range changed {
@@ -66,12 +66,12 @@ func indexedAfter(indexed Stores, before, after Definitions, stores Stores) *Sto
 // This function prepares a change of a table's definition. It takes the table's current State v and the new definition t, and returns a
 // function that applies the change. Until the returned function is called, the store's SSTables and indexes must not change. The store's
 // memtables may change.
-func redefined(v *State, t *schema.Table, indexes []*index.Index) func(*State) {
+func redefined(v *State, t *schema.Table, indexes []*legacy.Index) func(*State) {
 	tables := make([]SSTable, len(v.SSTables))
 	for i := range v.SSTables {
 		tables[i] = sstableOf(v.SSTables[i].File, t)
 	}
-	layout, others := row.NewLayout(t), attached.Of(t)
+	layout, others := row.NewLayout(t), sai.Of(t)
 	return func(next *State) {
 		next.Mem.redefine(t, others)
 		for _, m := range next.Frozen {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index/legacy"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -16,7 +16,7 @@ import (
 // nothing. Shrink gives up if the table is altered or truncated, or if an index is being built. Only one call may run at a time.
 func (ts *Set) Shrink(st *Store, purger func(*schema.Table) merge.Purger) (err error) {
 	old := st.Current()
-	if !sliceutil.All(old.Indexes, (*index.Index).Built) {
+	if !sliceutil.All(old.Indexes, (*legacy.Index).Built) {
 		return nil
 	}
 	t := old.Layout.Table

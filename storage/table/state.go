@@ -6,8 +6,8 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
-	"github.com/helenusdb/helenus/storage/attached"
-	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/index/legacy"
+	"github.com/helenusdb/helenus/storage/index/sai"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -24,8 +24,8 @@ type State struct {
 	// SSTables holds the SSTables, ordered by descending maximum timestamp.
 	SSTables []SSTable
 	// Indexes holds the classic secondary indexes, which keep their entries apart from the table's memtables and SSTables.
-	Indexes  []*index.Index
-	Attached []*attached.Index
+	Indexes  []*legacy.Index
+	Attached []*sai.Index
 	Layout   *row.Layout
 	// Rebuilding is true while the classic indexes are being rebuilt after the node has started. During that time, an index may count as
 	// not built although it was usable before the restart.
@@ -64,8 +64,8 @@ func (v *State) Active() (bytes int64, dirty bool) {
 }
 
 // Index returns the classic index that has the given name, or nil.
-func (v *State) Index(name string) *index.Index {
-	return sliceutil.Find(v.Indexes, func(x *index.Index) bool { return x.Definition.Name == name })
+func (v *State) Index(name string) *legacy.Index {
+	return sliceutil.Find(v.Indexes, func(x *legacy.Index) bool { return x.Definition.Name == name })
 }
 
 // SetBuilt marks all classic indexes as usable.
@@ -138,7 +138,7 @@ func sorted(tables []SSTable) []SSTable {
 
 // newState returns the state of an empty table without indexes.
 func newState(t *schema.Table) *State {
-	return &State{Mem: newMemtable(t, 0), Attached: attached.Of(t), Layout: row.NewLayout(t)}
+	return &State{Mem: newMemtable(t, 0), Attached: sai.Of(t), Layout: row.NewLayout(t)}
 }
 
 // Memtable returns the i-th memtable, newest first.

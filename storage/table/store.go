@@ -13,8 +13,8 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/longlock"
-	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/index/sai"
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -118,7 +118,7 @@ func (st *Store) Adopt(ctx context.Context, f func() error) error {
 // WriteBuffers holds the memory that Apply reuses from call to call.
 type WriteBuffers struct {
 	Row      row.Row
-	attached attached.Scratch
+	attached sai.Scratch
 }
 
 // Apply writes a mutation to the memtable and the indexes. seq is the sequence number of its log record.

@@ -4,7 +4,7 @@ import (
 	"maps"
 
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/index/sai"
 )
 
 // AttachedIndex is a row of system_views.sai_column_indexes.
@@ -18,7 +18,7 @@ type AttachedIndex struct {
 type SSTableIndex struct {
 	Name       string // the path of the data file
 	Start, End string // tokens
-	Segments   []attached.Segment
+	Segments   []sai.Segment
 	Shared     int64
 }
 
