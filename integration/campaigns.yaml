@@ -122,7 +122,7 @@ campaigns:
     takes: minutes
     schedule: nightly
     env: HELENUS_INDEX_STEPS=100000
-    tests: [storage TestIndexesGiveWhatFilteringGives]
+    tests: [storage/index/sai TestIndexesGiveWhatFilteringGives]
 
   - name: storage-seeds
     shows: The other seeded tests of storage pass with many seeds.

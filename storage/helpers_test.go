@@ -2,12 +2,9 @@ package storage
 
 import (
 	"math"
-	"path"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/manifest"
-	"github.com/helenusdb/helenus/storage/sstable"
-	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -29,9 +26,4 @@ func copyWhole(fsys vfs.FS, from, to string) error {
 		return err
 	}
 	return vfs.WriteFile(fsys, to, b)
-}
-
-// indexFileOf returns the path of an SSTable's index file.
-func indexFileOf(f *table.File) string {
-	return path.Join(f.Dir(), f.Descriptor().File(sstable.CompAttached))
 }

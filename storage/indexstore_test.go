@@ -121,32 +121,6 @@ func TestIndexOnDisk(t *testing.T) {
 	e.Close()
 }
 
-// TestIndexMemoryBounded writes many times the memtable space to an indexed table.
-func TestIndexMemoryBounded(t *testing.T) {
-	plain := kvTable("a")
-	x := indexOn(plain, "v", schema.TargetSimple)
-	table := withIndexes(plain, x)
-	opts := Options{FS: vfs.NewMem(), SegmentSize: 1 << 20, MemtableSpace: 2 << 20, LogSpace: 8 << 20}
-	e, _ := mustOpen(t, "/d", opts, table)
-	const n = 16_000
-	for i := range n {
-		mustApply(t, e, kv(table, i, 1, i%1000, 1))
-	}
-	if s := e.MemoryBytes(); s > 4<<20 {
-		t.Errorf("%d bytes in memory", s)
-	}
-	for range 2 {
-		for v := range 5 {
-			if got := found(t, e, table, x, int32Value(v)); got != n/1000 {
-				t.Errorf("found %d rows", got)
-			}
-		}
-		e.Close()
-		e, _ = mustOpen(t, "/d", opts, table)
-	}
-	e.Close()
-}
-
 // TestIndexEntries compares index entries on disk with those of an index in memory, after random additions, removals,
 // flushes and restarts. Pages of any size from any position must be equal.
 func TestIndexEntries(t *testing.T) {

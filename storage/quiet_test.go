@@ -145,7 +145,7 @@ func (q *quietTable) read(every int, at func(i int) (p, c int)) (reads int) {
 	for i := 0; i < quietRows; i += every {
 		p, c := at(i)
 		bound := row.Bound{Values: [][]byte{int32Value(c)}, Inclusive: true}
-		if n := countRows(q.t, q.e, &request.Read{Table: q.Table, Keys: [][]byte{int32Value(p)}, Slices: []row.Slice{{Start: bound, End: bound}}}); n != 1 {
+		if n := readAll(q.t, q.e, &request.Read{Table: q.Table, Keys: [][]byte{int32Value(p)}, Slices: []row.Slice{{Start: bound, End: bound}}}); n != 1 {
 			q.t.Fatalf("row %d is found %d times", i, n)
 		}
 	}
@@ -188,7 +188,7 @@ func TestCompactionKeepsHotRows(t *testing.T) {
 	t.Run("scans", func(t *testing.T) {
 		q := newQuietTable(t, Options{}, narrowRows)
 		for range 2 {
-			countRows(t, q.e, everythingOf(q.Table))
+			readAll(t, q.e, everythingOf(q.Table))
 		}
 		if q.compact(); q.read(1, narrowRows) > 20 {
 			t.Error("a table that was wholly in the cache is read from its file again")

@@ -39,7 +39,10 @@ func TestBackgroundWorkGoesOn(t *testing.T) {
 
 		failing.Store(true)
 		e.Compactions().SetAuto(merged.ID, true)
-		e.SetSchema(snapshotOf(merged, indexedBy(indexed, attachedOn(indexed, "v", schema.TargetSimple))))
+		byValue := &schema.Index{Name: "v", Kind: "CUSTOM", Column: indexed.ByName["v"], Options: map[string]string{"class_name": "sai"}, Target: schema.TargetSimple}
+		next := withIndexes(indexed, byValue)
+		next.Finish()
+		e.SetSchema(snapshotOf(merged, next))
 		time.Sleep(15*time.Minute + time.Second)
 		failing.Store(false)
 		time.Sleep(10 * time.Second)

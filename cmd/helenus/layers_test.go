@@ -381,6 +381,7 @@ var allowedImports = map[string]string{
 	"storage/internal/background":   "storage/commitlog",
 	"storage/internal/cache":        "storage/internal/prefetch",
 	"storage/internal/columnar":     "",
+	"storage/internal/enginetest":   "cql/schema cql/token cql/types storage storage/request storage/row",
 	"storage/internal/intent":       "cql/schema storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/internal/interval":     "",
 	"storage/viewdiff":              "cql/schema cql/token storage/internal/materialized storage/request storage/row",

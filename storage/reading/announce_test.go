@@ -1,4 +1,4 @@
-package storage
+package reading_test
 
 import (
 	"slices"
@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/internal/enginetest"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -61,22 +63,22 @@ func (d *announcedDisk) take() (announced, inVain int) {
 
 // TestReadsAreAnnounced checks that reads of several partitions tell a slow disk exactly what they will need, and that other reads do not.
 func TestReadsAreAnnounced(t *testing.T) {
-	t.Setenv(TinyBudgetVariable, "")
-	s, disk := newEmbeddedTable(2100), &announcedDisk{FS: vfs.NewMem()}
-	e, _ := mustOpen(t, "/d", Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 1}, s.Table)
+	t.Setenv(storage.TinyBudgetVariable, "")
+	s, disk := enginetest.NewEmbeddedTable(2100), &announcedDisk{FS: vfs.NewMem()}
+	e := enginetest.Open(t, "/d", storage.Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 1}, s.Table)
 	defer e.Close()
-	s.fill(t, e)
+	s.Fill(t, e)
 	byKeys := func(n, limit int) *request.Read {
 		r := &request.Read{Table: s.Table, Now: 1000, RowLimit: limit}
 		for k := range n {
-			r.Keys = append(r.Keys, int32Value(k))
+			r.Keys = append(r.Keys, enginetest.Int32(k))
 		}
 		return r
 	}
-	for i, r := range []*request.Read{byKeys(60, 0), s.search("range"), s.search("nearest")} {
+	for i, r := range []*request.Read{byKeys(60, 0), s.Search("range"), s.Search("nearest")} {
 		rows := []int{60, 20, 10}[i]
 		harness.Await(t, "each row is announced, once the disk counts as slow and the chunk map is built", func() bool {
-			found := countRows(t, e, r)
+			found := enginetest.CountRows(t, e, r)
 			announced, inVain := disk.take()
 			if found != rows || inVain > 0 {
 				t.Fatalf("%d of %d rows, with %d of %d announcements in vain", found, rows, inVain, announced)
@@ -85,7 +87,7 @@ func TestReadsAreAnnounced(t *testing.T) {
 		})
 	}
 	expectNone := func(kind string, r *request.Read) {
-		countRows(t, e, r)
+		enginetest.CountRows(t, e, r)
 		if announced, _ := disk.take(); announced > 0 {
 			t.Errorf("%s makes %d announcements", kind, announced)
 		}
@@ -94,7 +96,7 @@ func TestReadsAreAnnounced(t *testing.T) {
 	expectNone("LIMIT 1", byKeys(5, 1))
 	for _, key := range byKeys(5, 0).Keys {
 		cell := row.Cell{Column: s.ByName["tag"].ID, Timestamp: 2, Local: row.NoLocal, Value: key}
-		if _, err := e.Apply([]request.Mutation{put(s.Table, key, [][]byte{key}, cell)}); err != nil {
+		if _, err := e.Apply([]request.Mutation{enginetest.Put(s.Table, key, [][]byte{key}, cell)}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,4 +1,4 @@
-package storage
+package sai_test
 
 import (
 	"encoding/binary"
@@ -15,8 +15,10 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/index/sai"
 	"github.com/helenusdb/helenus/storage/index/vector"
+	"github.com/helenusdb/helenus/storage/internal/enginetest"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -99,17 +101,17 @@ func rewriteAsFirstRelease(t *testing.T, disk vfs.FS, name string) {
 func TestColdSearches(t *testing.T) {
 	harness.Tier2(t)
 	t.Parallel()
-	s, disk := newEmbeddedTable(12_000), &indexDisk{FS: vfs.NewMem()}
+	s, disk := enginetest.NewEmbeddedTable(12_000), &indexDisk{FS: vfs.NewMem()}
 	// The SSTables get too little memory to keep a blob of the index file.
-	options := Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 32 << 20, SSTableMemory: 8 << 10}
-	e, _ := mustOpen(t, "/d", options, s.Table)
-	s.fill(t, e)
-	file := e.tables.Get(s.ID).Current().Files()[0]
+	options := storage.Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 32 << 20, SSTableMemory: 8 << 10}
+	e := enginetest.Open(t, "/d", options, s.Table)
+	s.Fill(t, e)
+	file := indexedFiles(e, s.Table)[0]
 	name, size := indexFileOf(file), file.Indexes().Size()
 	restart := func() (bytes int64) {
 		e.Close()
 		_, bytes = disk.cost(func() {
-			e, _ = mustOpen(t, "/d", options, s.Table)
+			e = enginetest.Open(t, "/d", options, s.Table)
 			if err := e.Indexer().Await(t.Context(), s.ID); err != nil {
 				t.Fatal(err)
 			}
@@ -120,41 +122,41 @@ func TestColdSearches(t *testing.T) {
 	if bytes := restart(); bytes > 16<<10 {
 		t.Errorf("a start reads %d of %d bytes", bytes, size)
 	}
-	inRange, outside := s.search("equal"), s.search("equal")
+	inRange, outside := s.Search("equal"), s.Search("equal")
 	at := token.Murmur3{}.Token(inRange.Filter[0].Value)
 	inRange.Range = request.KeyRange{Start: request.KeyBound{Token: token.Token{Prefix: at.Prefix / 2}}, End: request.KeyBound{Token: at, Inclusive: true}}
-	outside.Filter[0].Value = int32Value(s.rows)
+	outside.Filter[0].Value = enginetest.Int32(s.Rows)
 	searches := []struct {
 		name             string
 		read             *request.Read
 		rows             int
 		reads, kibibytes int64
 	}{
-		{"equal", s.search("equal"), 1, 6, 40},
+		{"equal", s.Search("equal"), 1, 6, 40},
 		{"equal in a range of tokens", inRange, 1, 14, 80},
 		{"beyond the last term", outside, 0, 0, 0},
-		{"range", s.search("range"), 20, 28, 200},
-		{"range and equal", s.search("range and equal"), 20, 40, 300},
-		{"nearest", s.search("nearest"), 10, 1100, 6000},
-		{"nearest of 1%", s.search("nearest of 1%"), 10, 170, 1300},
+		{"range", s.Search("range"), 20, 28, 200},
+		{"range and equal", s.Search("range and equal"), 20, 40, 300},
+		{"nearest", s.Search("nearest"), 10, 1100, 6000},
+		{"nearest of 1%", s.Search("nearest of 1%"), 10, 170, 1300},
 	}
 	for _, c := range searches {
 		search := func() {
-			if n := countRows(t, e, c.read); n != c.rows {
+			if n := enginetest.CountRows(t, e, c.read); n != c.rows {
 				t.Errorf("%s: %d rows, want %d", c.name, n, c.rows)
 			}
 		}
 		// The cache of a node with far more data than memory is full of other pages.
-		e.cache.Clear()
-		for other, page, n := e.cache.NewFile(), make([]byte, 4<<10), int64(0); n < 2*options.CacheSize>>12; n++ {
-			e.cache.PutPage(other, n, page)
+		e.Cache().Clear()
+		for other, page, n := e.Cache().NewFile(), make([]byte, 4<<10), int64(0); n < 2*options.CacheSize>>12; n++ {
+			e.Cache().PutPage(other, n, page)
 		}
 		reads, bytes := disk.cost(search)
 		t.Logf("%s: %d reads, %d of %d KiB", c.name, reads, bytes>>10, size>>10)
 		if reads > c.reads || bytes>>10 > c.kibibytes {
 			t.Errorf("%s: want at most %d reads and %d KiB", c.name, c.reads, c.kibibytes)
 		}
-		e.cache.Clear()
+		e.Cache().Clear()
 		search()
 		if reads, _ = disk.cost(search); reads > 0 {
 			t.Errorf("%s: with room in the cache the second search makes %d reads", c.name, reads)
@@ -170,11 +172,11 @@ func TestColdSearches(t *testing.T) {
 		}
 		return nil
 	}}
-	e, _ = mustOpen(t, "/d", options, s.Table)
+	e = enginetest.Open(t, "/d", options, s.Table)
 	for _, c := range searches {
 		var notes request.Notes
 		c.read.Notes = notes.Open()
-		if n := countRows(t, e, c.read); n != c.rows || len(c.read.Notes.Cost().Indexes) == 0 {
+		if n := enginetest.CountRows(t, e, c.read); n != c.rows || len(c.read.Notes.Cost().Indexes) == 0 {
 			t.Errorf("%s in a file of the first release: %d rows by the indexes %v", c.name, n, c.read.Notes.Cost().Indexes)
 		}
 	}
@@ -182,7 +184,7 @@ func TestColdSearches(t *testing.T) {
 	if first, second := restart(), restart(); first < size/2 || second > 16<<10 {
 		t.Errorf("with a file of the first release one start reads %d bytes, and the next %d", first, second)
 	}
-	if linked, _ := e.tables.Get(s.ID).Current().Files()[0].Indexes().Graphs(); linked != s.rows {
+	if linked, _ := indexedFiles(e, s.Table)[0].Indexes().Graphs(); linked != s.Rows {
 		t.Errorf("the new file has %d vectors in graphs", linked)
 	}
 }
@@ -192,28 +194,28 @@ func TestColdSearches(t *testing.T) {
 func TestGraphsWithoutCodes(t *testing.T) {
 	harness.Tier2(t)
 	t.Parallel()
-	s := newEmbeddedTable(12_000)
+	s := enginetest.NewEmbeddedTable(12_000)
 	var centers [][]float32
 	for range 20 {
-		centers = append(centers, vector.AppendFloats(nil, s.draw()))
+		centers = append(centers, vector.AppendFloats(nil, s.Draw()))
 	}
 	draw := func() (v []byte) {
 		var noise [4]float32
 		for i := range noise {
-			noise[i] = float32(s.random.NormFloat64() / 50)
+			noise[i] = float32(s.Random.NormFloat64() / 50)
 		}
-		for i, x := range centers[s.random.IntN(len(centers))] {
+		for i, x := range centers[s.Random.IntN(len(centers))] {
 			v = types.AppendFloat32(v, x+noise[i%len(noise)]/2)
 		}
 		return v
 	}
-	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem(), MemtableSpace: 14 << 20, CacheSize: 64 << 10}, s.Table)
+	e := enginetest.Open(t, "/d", storage.Options{FS: vfs.NewMem(), MemtableSpace: 14 << 20, CacheSize: 64 << 10}, s.Table)
 	defer e.Close()
-	for k := range s.rows {
-		key := int32Value(k)
-		ms := []request.Mutation{put(s.Table, key, [][]byte{key}, row.Cell{Column: s.ByName["tag"].ID, Timestamp: 1, Local: row.NoLocal, Value: int32Value(k % 100)})}
+	for k := range s.Rows {
+		key := enginetest.Int32(k)
+		ms := []request.Mutation{enginetest.Put(s.Table, key, [][]byte{key}, row.Cell{Column: s.ByName["tag"].ID, Timestamp: 1, Local: row.NoLocal, Value: enginetest.Int32(k % 100)})}
 		if k%7 > 0 {
-			ms = append(ms, put(s.Table, key, [][]byte{key}, row.Cell{Column: s.ByName["v"].ID, Timestamp: 1, Local: row.NoLocal, Value: draw()}))
+			ms = append(ms, enginetest.Put(s.Table, key, [][]byte{key}, row.Cell{Column: s.ByName["v"].ID, Timestamp: 1, Local: row.NoLocal, Value: draw()}))
 		}
 		if _, err := e.Apply(ms); err != nil {
 			t.Fatal(err)
@@ -227,7 +229,7 @@ func TestGraphsWithoutCodes(t *testing.T) {
 		t.Fatalf("%d vectors are in graphs, in the parts %v", linked, state.SSTables[0].Segments)
 	}
 	for _, kind := range []string{"nearest", "nearest of 1%"} {
-		rd := s.search(kind)
+		rd := s.Search(kind)
 		rd.Nearest.Query = draw()
 		it, err := e.Read(t.Context(), rd)
 		if err != nil {
@@ -245,41 +247,43 @@ func TestGraphsWithoutCodes(t *testing.T) {
 // TestDeletedIndexIsClosed follows the open files and the memory of an index file to their end.
 func TestDeletedIndexIsClosed(t *testing.T) {
 	t.Parallel()
-	s, disk := newEmbeddedTable(2100), &indexDisk{FS: vfs.NewMem()}
-	e, _ := mustOpen(t, "/d", Options{FS: disk, Handles: vfs.NewHandles(100)}, s.Table)
+	s, disk := enginetest.NewEmbeddedTable(2100), &indexDisk{FS: vfs.NewMem()}
+	e := enginetest.Open(t, "/d", storage.Options{FS: disk, Handles: vfs.NewHandles(100)}, s.Table)
 	defer e.Close()
-	s.fill(t, e)
+	s.Fill(t, e)
 	expect := func(n int64, when string) {
 		t.Helper()
 		if got := disk.open.Load(); got != n {
 			t.Errorf("%s the file is open %d times, want %d", when, got, n)
 		}
 	}
-	rd := s.search("equal")
-	rd.Filter, rd.RowLimit = []request.Filter{{Column: s.ByName["number"], Op: request.OpLT, Value: int32Value(1000)}}, 0
+	rd := s.Search("equal")
+	rd.Filter, rd.RowLimit = []request.Filter{{Column: s.ByName["number"], Op: request.OpLT, Value: enginetest.Int32(1000)}}, 0
 	var notes request.Notes
 	rd.Notes = notes.Open()
-	searched := e.tables.Get(s.ID).Current().Files()[0].Indexes()
+	searched := indexedFiles(e, s.Table)[0].Indexes()
 	it, err := e.Read(t.Context(), rd)
 	if err = errors.Join(err, e.RebuildIndex(t.Context(), s.ID, s.Indexes[0].Name)); err != nil {
 		t.Fatal(err)
 	}
 	expect(2, "while a search holds the former one,")
-	if e.cache.Clear(); len(collect(t, it, s.Table, 0)) != 1000 || searched.Damage() != nil {
+	e.Cache().Clear()
+	if len(collect(t, it, s.Table, 0)) != 1000 || searched.Damage() != nil {
 		t.Error("the search has lost its file: ", searched.Damage())
 	}
 	expect(1, "after a rebuild")
-	for n, next := range []*schema.Table{indexedBy(s.Table), s.Table} {
-		e.SetSchema(schemaAt(uint64(2+n), next))
+	for n, next := range []*schema.Table{enginetest.IndexedBy(s.Table), s.Table} {
+		e.SetSchema(enginetest.SchemaAt(uint64(2+n), next))
 		if err := e.Indexer().Await(t.Context(), s.ID); err != nil {
 			t.Fatal(err)
 		}
 		expect(int64(n), "after DROP INDEX or CREATE INDEX")
 	}
-	e.SetSchema(schemaAt(4))
-	harness.Await(t, "the files are closed in the background", func() bool { return disk.open.Load() <= 0 && e.cache.Stats().HeldBytes <= 0 })
-	if expect(0, "after DROP TABLE"); e.cache.Stats().HeldBytes != 0 {
-		t.Errorf("%d bytes of the cache stay reserved", e.cache.Stats().HeldBytes)
+	e.SetSchema(enginetest.SchemaAt(4))
+	harness.Await(t, "the files are closed in the background", func() bool { return disk.open.Load() <= 0 && e.Cache().Stats().HeldBytes <= 0 })
+	expect(0, "after DROP TABLE")
+	if e.Cache().Stats().HeldBytes != 0 {
+		t.Errorf("%d bytes of the cache stay reserved", e.Cache().Stats().HeldBytes)
 	}
 }
 
@@ -287,20 +291,20 @@ func TestDeletedIndexIsClosed(t *testing.T) {
 // during the search.
 func TestIndexesShareDescriptors(t *testing.T) {
 	t.Parallel()
-	s, disk, options := newEmbeddedTable(300), &indexDisk{FS: vfs.NewMem()}, Options{Handles: vfs.NewHandles(2), CacheSize: -1}
+	s, disk, options := enginetest.NewEmbeddedTable(300), &indexDisk{FS: vfs.NewMem()}, storage.Options{Handles: vfs.NewHandles(2), CacheSize: -1}
 	options.FS, options.Compaction.Paused = disk, true
-	e, _ := mustOpen(t, "/d", options, s.Table)
+	e := enginetest.Open(t, "/d", options, s.Table)
 	defer e.Close()
 	for range 6 {
-		s.fill(t, e)
+		s.Fill(t, e)
 	}
 	open := request.KeyBound{Open: true}
 	rd := &request.Read{Table: s.Table, Now: 1000, Range: request.KeyRange{Start: open, End: open}}
-	rd.Filter = []request.Filter{{Column: s.ByName["number"], Op: request.OpLT, Value: int32Value(160)}}
-	if n := countRows(t, e, rd); n != 160 || disk.open.Load() > 2 {
+	rd.Filter = []request.Filter{{Column: s.ByName["number"], Op: request.OpLT, Value: enginetest.Int32(160)}}
+	if n := enginetest.CountRows(t, e, rd); n != 160 || disk.open.Load() > 2 {
 		t.Errorf("%d rows, with %d open index files", n, disk.open.Load())
 	}
-	searched := sliceutil.Map(e.tables.Get(s.ID).Current().Files(), (*table.File).Indexes)
+	searched := sliceutil.Map(indexedFiles(e, s.Table), (*table.File).Indexes)
 	it, err := e.Read(t.Context(), rd)
 	if err = errors.Join(err, e.RebuildIndex(t.Context(), s.ID, s.Indexes[0].Name)); err != nil {
 		t.Fatal(err)
@@ -314,13 +318,13 @@ func TestIndexesShareDescriptors(t *testing.T) {
 // file, and must find the rows that they found at first.
 func TestSearchesWithSmallCache(t *testing.T) {
 	harness.Tier2(t)
-	t.Setenv(TinyBudgetVariable, "")
-	s, disk := newEmbeddedTable(7000), &indexDisk{FS: vfs.NewMem()}
-	e, _ := mustOpen(t, "/d", Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 32 << 10}, s.Table)
+	t.Setenv(storage.TinyBudgetVariable, "")
+	s, disk := enginetest.NewEmbeddedTable(7000), &indexDisk{FS: vfs.NewMem()}
+	e := enginetest.Open(t, "/d", storage.Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 32 << 10}, s.Table)
 	defer e.Close()
-	s.fill(t, e)
+	s.Fill(t, e)
 	for _, kind := range []string{"nearest", "range", "nearest of 1%"} {
-		search := s.search(kind)
+		search := s.Search(kind)
 		keys := func() (list []string) {
 			it, err := e.Read(t.Context(), search)
 			if err != nil {

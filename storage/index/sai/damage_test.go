@@ -1,4 +1,4 @@
-package storage
+package sai_test
 
 import (
 	"errors"
@@ -14,7 +14,9 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/index/vector"
+	"github.com/helenusdb/helenus/storage/internal/enginetest"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
@@ -23,8 +25,9 @@ import (
 
 // searchedTable is one SSTable on a real disk, and searches that find all its rows.
 type searchedTable struct {
-	e     *Engine
+	e     *storage.Engine
 	table *schema.Table
+	file  *table.File
 	reads []*request.Read
 	epoch uint64
 }
@@ -34,10 +37,10 @@ func newSearchedTable(t testing.TB, rows, tags, dim int) *searchedTable {
 }
 
 func newSearchedTableOn(t testing.TB, fsys vfs.FS, rows, tags, dim int) *searchedTable {
-	table := newTable("searched", col{"k", schema.PartitionKey, types.TInt, false}, col{"c", schema.Clustering, types.TInt, false},
-		col{"tag", schema.Regular, types.TInt, false}, col{"v", schema.Regular, types.VectorOf(types.TFloat, dim), false})
-	table = indexedBy(table, attachedOn(table, "v", schema.TargetSimple), attachedOn(table, "tag", schema.TargetSimple))
-	e, _ := mustOpen(t, t.TempDir(), Options{FS: fsys}, table)
+	table := enginetest.NewTable("searched", enginetest.Column("k", schema.PartitionKey, types.TInt), enginetest.Column("c", schema.Clustering, types.TInt),
+		enginetest.Column("tag", schema.Regular, types.TInt), enginetest.Column("v", schema.Regular, types.VectorOf(types.TFloat, dim)))
+	table = enginetest.IndexedBy(table, enginetest.AttachedOn(table, "v", schema.TargetSimple), enginetest.AttachedOn(table, "tag", schema.TargetSimple))
+	e := enginetest.Open(t, t.TempDir(), storage.Options{FS: fsys}, table)
 	t.Cleanup(func() { e.Close() })
 	s, random := &searchedTable{e: e, table: table, epoch: 1}, rand.New(rand.NewPCG(1, 2))
 	draw := func() (v []byte) {
@@ -47,9 +50,9 @@ func newSearchedTableOn(t testing.TB, fsys vfs.FS, rows, tags, dim int) *searche
 		return v
 	}
 	for k := range rows {
-		for column, value := range map[string][]byte{"tag": int32Value(k % tags), "v": draw()} {
+		for column, value := range map[string][]byte{"tag": enginetest.Int32(k % tags), "v": draw()} {
 			cell := row.Cell{Column: table.ByName[column].ID, Timestamp: 1, Local: row.NoLocal, Value: value}
-			if _, err := e.Apply([]request.Mutation{put(table, int32Value(k), [][]byte{int32Value(k)}, cell)}); err != nil {
+			if _, err := e.Apply([]request.Mutation{enginetest.Put(table, enginetest.Int32(k), [][]byte{enginetest.Int32(k)}, cell)}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -57,18 +60,17 @@ func newSearchedTableOn(t testing.TB, fsys vfs.FS, rows, tags, dim int) *searche
 	if err := errors.Join(e.Flush(t.Context()), e.Indexer().Await(t.Context(), table.ID)); err != nil {
 		t.Fatal(err)
 	}
+	s.file = indexedFiles(e, table)[0]
 	open := request.KeyBound{Open: true}
 	all := request.Read{Table: table, Now: 1000, Range: request.KeyRange{Start: open, End: open}}
 	for tag := range tags {
 		byTag, byVector := all, all
-		byTag.Filter = []request.Filter{{Column: table.ByName["tag"], Op: request.OpEQ, Value: int32Value(tag)}}
+		byTag.Filter = []request.Filter{{Column: table.ByName["tag"], Op: request.OpEQ, Value: enginetest.Int32(tag)}}
 		byVector.Nearest = &request.Nearest{Column: table.ByName["v"], Query: draw(), Limit: 10}
 		s.reads = append(s.reads, &byTag, &byVector)
 	}
 	return s
 }
-
-func (s *searchedTable) file() *table.File { return s.e.tables.Get(s.table.ID).Current().Files()[0] }
 
 // answers returns the rows of all searches.
 func (s *searchedTable) answers(t *testing.T) (texts []string) {
@@ -90,7 +92,7 @@ func (s *searchedTable) answers(t *testing.T) (texts []string) {
 
 // damage zeroes a KiB of the index file, or cuts the file there. It empties the cache, which has the sound pages.
 func (s *searchedTable) damage(t *testing.T, at int64, cut bool) os.FileInfo {
-	f, err := os.OpenFile(indexFileOf(s.file()), os.O_RDWR, 0)
+	f, err := os.OpenFile(indexFileOf(s.file), os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +109,7 @@ func (s *searchedTable) damage(t *testing.T, at int64, cut bool) os.FileInfo {
 	if err = errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)
 	}
-	s.e.cache.Clear()
+	s.e.Cache().Clear()
 	return before
 }
 
@@ -120,7 +122,7 @@ func TestDamagedIndexFile(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
 			s := newSearchedTable(t, 500, 40, 3)
-			want, ix, size := s.answers(t), s.e.Indexer(), s.file().Size()-s.file().SizeWithoutIndexes()
+			want, ix, size := s.answers(t), s.e.Indexer(), s.file.Size()-s.file.SizeWithoutIndexes()
 			for at := int64(0); at < size; at += 1024 {
 				damaged := s.damage(t, at, how == "cut")
 				switch how {
@@ -134,7 +136,7 @@ func TestDamagedIndexFile(t *testing.T) {
 					t.Fatalf("at %d: searches find %d rows, and not the %d from before", at, len(got), len(want))
 				}
 				harness.Await(t, fmt.Sprintf("the file with damage at %d is built again", at), func() bool {
-					now, err := os.Stat(indexFileOf(s.file()))
+					now, err := os.Stat(indexFileOf(s.file))
 					built := err == nil && (!os.SameFile(now, damaged) || now.ModTime().After(damaged.ModTime()))
 					if !built && how != "rot and copy" { // no search reads the directory again, and a build may hold off Verify
 						ix.Verify(t.Context(), s.table.ID)
@@ -151,9 +153,9 @@ func TestDamagedIndexFile(t *testing.T) {
 
 // copyIndexes creates an index and drops it. Both copy the others into a new file.
 func (s *searchedTable) copyIndexes(t *testing.T) {
-	for _, next := range []*schema.Table{indexedBy(s.table, append(slices.Clone(s.table.Indexes), attachedOn(s.table, "c", schema.TargetSimple))...), s.table} {
+	for _, next := range []*schema.Table{enginetest.IndexedBy(s.table, append(slices.Clone(s.table.Indexes), enginetest.AttachedOn(s.table, "c", schema.TargetSimple))...), s.table} {
 		s.epoch++
-		s.e.SetSchema(schemaAt(s.epoch, next))
+		s.e.SetSchema(enginetest.SchemaAt(s.epoch, next))
 		if err := s.e.Indexer().Await(t.Context(), s.table.ID); err != nil {
 			t.Fatal(err)
 		}
@@ -169,7 +171,7 @@ func TestDamageWithinSearch(t *testing.T) {
 	if err != nil || !it.NextPartition() || it.NextRow() == nil {
 		t.Fatal("the search finds nothing: ", err)
 	}
-	searched := s.file().Indexes()
+	searched := s.file.Indexes()
 	s.damage(t, 0, true)
 	want := filtered(t, s.e, s.reads[0])[1:]
 	if got := collect(t, it, s.table, 0); !slices.EqualFunc(got, want, func(a, b foundRow) bool { return a.text == b.text }) || searched.Damage() == nil {

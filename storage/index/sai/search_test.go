@@ -1,4 +1,4 @@
-package storage
+package sai_test
 
 import (
 	"bytes"
@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,29 +20,17 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/index/vector"
+	"github.com/helenusdb/helenus/storage/internal/enginetest"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 const sasiClass = "org.apache.cassandra.index.sasi.SASIIndex"
-
-// attachedOn returns a storage-attached index. options are names and values.
-func attachedOn(t *schema.Table, column string, target schema.IndexTarget, options ...string) *schema.Index {
-	x := &schema.Index{Name: column + target.String(), Kind: "CUSTOM", Column: t.ByName[column], Target: target, Options: map[string]string{"class_name": "sai"}}
-	for pair := range slices.Chunk(options, 2) {
-		x.Options[pair[0]] = pair[1]
-	}
-	return x
-}
-
-func indexedBy(t *schema.Table, list ...*schema.Index) *schema.Table {
-	next := *t
-	next.Indexes = slices.Clone(list)
-	next.Finish()
-	return &next
-}
 
 // indexedWorld writes to a table with every kind of index, and compares searches with testing all rows.
 type indexedWorld struct {
@@ -55,21 +44,23 @@ type indexedWorld struct {
 }
 
 func newIndexedWorld(t *testing.T, seed uint64) *indexedWorld {
-	table := newTable("indexed", col{"a", schema.PartitionKey, types.TInt, false}, col{"b", schema.PartitionKey, types.TText, false},
-		col{"c", schema.Clustering, types.TDecimal, seed%2 == 0}, col{"s", schema.Static, types.TInt, false},
-		col{"i", schema.Regular, types.TInt, false}, col{"f", schema.Regular, types.TDouble, false}, col{"d", schema.Regular, types.TDecimal, false},
-		col{"u", schema.Regular, types.TTimeuuid, false}, col{"t", schema.Regular, types.TText, false}, col{"any", schema.Regular, types.TText, false},
-		col{"part", schema.Regular, types.TText, false}, col{"words", schema.Regular, types.TText, false},
-		col{"m", schema.Regular, types.MapOf(types.TInt, types.TText, false), false}, col{"v", schema.Regular, types.VectorOf(types.TFloat, 3), false})
+	clustering := enginetest.Column("c", schema.Clustering, types.TDecimal)
+	clustering.Desc = seed%2 == 0
+	table := enginetest.NewTable("indexed", enginetest.Column("a", schema.PartitionKey, types.TInt), enginetest.Column("b", schema.PartitionKey, types.TText),
+		clustering, enginetest.Column("s", schema.Static, types.TInt),
+		enginetest.Column("i", schema.Regular, types.TInt), enginetest.Column("f", schema.Regular, types.TDouble), enginetest.Column("d", schema.Regular, types.TDecimal),
+		enginetest.Column("u", schema.Regular, types.TTimeuuid), enginetest.Column("t", schema.Regular, types.TText), enginetest.Column("any", schema.Regular, types.TText),
+		enginetest.Column("part", schema.Regular, types.TText), enginetest.Column("words", schema.Regular, types.TText),
+		enginetest.Column("m", schema.Regular, types.MapOf(types.TInt, types.TText, false)), enginetest.Column("v", schema.Regular, types.VectorOf(types.TFloat, 3)))
 	w := &indexedWorld{t: t, r: rand.New(rand.NewPCG(seed, 26)), now: 1_000_000}
 	for name := range strings.FieldsSeq("a c s i f d u t v") {
-		w.all = append(w.all, attachedOn(table, name, schema.TargetSimple))
+		w.all = append(w.all, enginetest.AttachedOn(table, name, schema.TargetSimple))
 	}
-	w.all = append(w.all, attachedOn(table, "any", schema.TargetSimple, "case_sensitive", "false"),
-		attachedOn(table, "part", schema.TargetSimple, "class_name", sasiClass, "mode", "CONTAINS"),
-		attachedOn(table, "words", schema.TargetSimple, "index_analyzer", "standard"),
-		attachedOn(table, "m", schema.TargetKeys), attachedOn(table, "m", schema.TargetValues), attachedOn(table, "m", schema.TargetEntries))
-	w.table = indexedBy(table, w.all...)
+	w.all = append(w.all, enginetest.AttachedOn(table, "any", schema.TargetSimple, "case_sensitive", "false"),
+		enginetest.AttachedOn(table, "part", schema.TargetSimple, "class_name", sasiClass, "mode", "CONTAINS"),
+		enginetest.AttachedOn(table, "words", schema.TargetSimple, "index_analyzer", "standard"),
+		enginetest.AttachedOn(table, "m", schema.TargetKeys), enginetest.AttachedOn(table, "m", schema.TargetValues), enginetest.AttachedOn(table, "m", schema.TargetEntries))
+	w.table = enginetest.IndexedBy(table, w.all...)
 	return w
 }
 
@@ -80,13 +71,13 @@ func (w *indexedWorld) value(t *types.Type) []byte {
 		if r.IntN(50) == 0 {
 			return []byte{}
 		}
-		return int32Value(r.IntN(12) - 4)
+		return enginetest.Int32(r.IntN(12) - 4)
 	case types.Double:
 		special := []float64{math.NaN(), math.Inf(-1), math.Copysign(0, -1), 0, float64(r.IntN(400)-200) / 4}
 		return binary.BigEndian.AppendUint64(nil, math.Float64bits(special[min(r.IntN(30), 4)]))
 	case types.Decimal: // equal values come in several forms
 		scale := r.IntN(3)
-		return binary.BigEndian.AppendUint32(int32Value(scale), uint32((r.IntN(400)-100)*[]int{1, 10, 100}[scale]))
+		return binary.BigEndian.AppendUint32(enginetest.Int32(scale), uint32((r.IntN(400)-100)*[]int{1, 10, 100}[scale]))
 	case types.Timeuuid:
 		return []byte{byte(r.IntN(3)), 0, 0, 0, 0, byte(r.IntN(3)), 0x10, byte(r.IntN(2)), byte(r.IntN(3) * 0x70), 0, 0, 0, 0, 0, 0, 0}
 	case types.Vector:
@@ -105,7 +96,7 @@ func (w *indexedWorld) value(t *types.Type) []byte {
 // key draws among many small partitions and one that is wide.
 func (w *indexedWorld) key() []byte {
 	n := max(w.r.IntN(150)-50, 0)
-	return request.JoinKey([][]byte{int32Value(n % 10), {byte('a' + n/10)}})
+	return request.JoinKey([][]byte{enginetest.Int32(n % 10), {byte('a' + n/10)}})
 }
 
 func (w *indexedWorld) mutation() request.Mutation {
@@ -117,7 +108,7 @@ func (w *indexedWorld) mutation() request.Mutation {
 	cell := func(c *schema.Column) {
 		x := row.Cell{Column: c.ID, Timestamp: at, Local: row.NoLocal, Value: w.value(c.Type)}
 		if c.Type.IsMultiCell() {
-			x.Path = int32Value(r.IntN(5))
+			x.Path = enginetest.Int32(r.IntN(5))
 		}
 		switch r.IntN(12) {
 		case 0:
@@ -156,11 +147,11 @@ func (w *indexedWorld) filter(x *schema.Index) request.Filter {
 	f := request.Filter{Column: c, Value: w.value(c.Type)}
 	switch {
 	case x.Target == schema.TargetKeys:
-		f.Op, f.Value = request.OpContainsKey, int32Value(r.IntN(5))
+		f.Op, f.Value = request.OpContainsKey, enginetest.Int32(r.IntN(5))
 	case x.Target == schema.TargetValues:
 		f.Op = request.OpContains
 	case x.Target == schema.TargetEntries:
-		f.Op, f.Key = request.OpMapEntry, int32Value(r.IntN(5))
+		f.Op, f.Key = request.OpMapEntry, enginetest.Int32(r.IntN(5))
 	case c.Name == "any":
 		f.Op, f.Value = request.OpTerm, x.Analysis.Term(f.Value)
 	case c.Name == "part":
@@ -261,13 +252,29 @@ func bestOf(list []foundRow, n *request.Nearest, m vector.Metric) []foundRow {
 }
 
 // filtered returns the rows of a read without any index.
-func filtered(t testing.TB, e *Engine, rd *request.Read) []foundRow {
-	all := e.reader.ReadStore(t.Context(), rd, e.tables.Get(rd.Table.ID))
+func filtered(t testing.TB, e *storage.Engine, rd *request.Read) []foundRow {
+	all, err := e.Read(t.Context(), &request.Read{Table: rd.Table, Now: rd.Now, Keys: rd.Keys, Range: rd.Range, Slices: rd.Slices})
+	if err != nil {
+		t.Fatal(err)
+	}
 	return collect(t, request.Matching(row.LiveFilter(all, rd.Table, rd.Now), rd, rd.Filter), rd.Table, 0)
 }
 
+// indexedFiles returns the SSTables of a table whose index files are sound and have the index on the column v.
+func indexedFiles(e *storage.Engine, t *schema.Table) (files []*table.File) {
+	for _, x := range e.Indexer().State(t.ID, "v").SSTables {
+		files = append(files, x.File)
+	}
+	return files
+}
+
+// indexFileOf returns the path of an SSTable's index file.
+func indexFileOf(f *table.File) string {
+	return path.Join(f.Dir(), f.Descriptor().File(sstable.CompAttached))
+}
+
 // check makes a random read, in pages.
-func (w *indexedWorld) check(e *Engine, when string) {
+func (w *indexedWorld) check(e *storage.Engine, when string) {
 	rd := w.read()
 	want := filtered(w.t, e, rd)
 	var got []foundRow
@@ -293,7 +300,7 @@ func (w *indexedWorld) check(e *Engine, when string) {
 	}
 }
 
-func (w *indexedWorld) step(e *Engine) (err error) {
+func (w *indexedWorld) step(e *storage.Engine) (err error) {
 	w.now++
 	switch n := w.r.IntN(1000); {
 	case n < 4:
@@ -302,8 +309,8 @@ func (w *indexedWorld) step(e *Engine) (err error) {
 		err = e.Compactions().Major(w.t.Context(), w.table.ID, false)
 	case n < 7:
 		w.epoch++
-		w.table = indexedBy(w.table, append(slices.DeleteFunc(slices.Clone(w.all[1:]), func(*schema.Index) bool { return w.r.IntN(6) == 0 }), w.all[0])...)
-		e.SetSchema(schemaAt(w.epoch, w.table))
+		w.table = enginetest.IndexedBy(w.table, append(slices.DeleteFunc(slices.Clone(w.all[1:]), func(*schema.Index) bool { return w.r.IntN(6) == 0 }), w.all[0])...)
+		e.SetSchema(enginetest.SchemaAt(w.epoch, w.table))
 	case n < 12:
 		err = e.Indexer().Await(w.t.Context(), w.table.ID)
 	default:
@@ -339,14 +346,14 @@ func TestIndexesGiveWhatFilteringGives(t *testing.T) {
 				}
 				return nil
 			}}
-			options := Options{FS: disk, SegmentSize: 256 << 10, MemtableSpace: 4 << 20}
+			options := storage.Options{FS: disk, SegmentSize: 256 << 10, MemtableSpace: 4 << 20}
 			// By the real clock, a compaction between two reads would remove what has not expired for them.
 			options.Compaction.Now = func() time.Time { return time.Unix(1_000_000, 0) }
-			e, _ := mustOpen(t, "/d", options, w.table)
-			inMemory, _ := mustOpen(t, "", Options{Compaction: options.Compaction}, w.table)
+			e := enginetest.Open(t, "/d", options, w.table)
+			inMemory := enginetest.Open(t, "", storage.Options{Compaction: options.Compaction}, w.table)
 			twin, reads := newIndexedWorld(t, seed), 0
 			for i := range stepsOfSeed {
-				for world, engine := range map[*indexedWorld]*Engine{w: e, twin: inMemory} {
+				for world, engine := range map[*indexedWorld]*storage.Engine{w: e, twin: inMemory} {
 					if err := world.step(engine); err != nil {
 						t.Fatal(err)
 					}
@@ -362,9 +369,9 @@ func TestIndexesGiveWhatFilteringGives(t *testing.T) {
 			inMemory.Close()
 			for i, cut := range cuts {
 				options.FS = cut
-				e, err := Open("/d", options)
+				e, err := storage.Open("/d", options)
 				if err == nil {
-					_, err = e.Replay(schemaAt(w.epoch+1, w.table))
+					_, err = e.Replay(enginetest.SchemaAt(w.epoch+1, w.table))
 				}
 				if err != nil {
 					t.Fatal(err)
@@ -384,11 +391,11 @@ func TestIndexesGiveWhatFilteringGives(t *testing.T) {
 func TestGraphsGiveLiveRows(t *testing.T) {
 	harness.Tier2(t)
 	const rows, dim, now = 9000, 96, 1000
-	table := newTable("graph", col{"k", schema.PartitionKey, types.TInt, false}, col{"c", schema.Clustering, types.TInt, false},
-		col{"tag", schema.Regular, types.TInt, false}, col{"v", schema.Regular, types.VectorOf(types.TFloat, dim), false})
-	table = indexedBy(table, attachedOn(table, "v", schema.TargetSimple), attachedOn(table, "tag", schema.TargetSimple))
+	table := enginetest.NewTable("graph", enginetest.Column("k", schema.PartitionKey, types.TInt), enginetest.Column("c", schema.Clustering, types.TInt),
+		enginetest.Column("tag", schema.Regular, types.TInt), enginetest.Column("v", schema.Regular, types.VectorOf(types.TFloat, dim)))
+	table = enginetest.IndexedBy(table, enginetest.AttachedOn(table, "v", schema.TargetSimple), enginetest.AttachedOn(table, "tag", schema.TargetSimple))
 	dir, random := t.TempDir(), rand.New(rand.NewPCG(5, 6))
-	e, _ := mustOpen(t, dir, Options{}, table)
+	e := enginetest.Open(t, dir, storage.Options{}, table)
 	draw := func() (v []byte) {
 		for range 6 {
 			v = types.AppendFloat32(v, float32(random.NormFloat64()))
@@ -397,9 +404,9 @@ func TestGraphsGiveLiveRows(t *testing.T) {
 	}
 	write := func(k int, c row.Cell) {
 		c.Column = table.ByName["v"].ID
-		key := int32Value(k)
-		tag := row.Cell{Column: table.ByName["tag"].ID, Timestamp: 1, Local: row.NoLocal, Value: int32Value(k % 100)}
-		if _, err := e.Apply([]request.Mutation{put(table, key, [][]byte{key}, c), put(table, key, [][]byte{key}, tag)}); err != nil {
+		key := enginetest.Int32(k)
+		tag := row.Cell{Column: table.ByName["tag"].ID, Timestamp: 1, Local: row.NoLocal, Value: enginetest.Int32(k % 100)}
+		if _, err := e.Apply([]request.Mutation{enginetest.Put(table, key, [][]byte{key}, c), enginetest.Put(table, key, [][]byte{key}, tag)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -410,7 +417,7 @@ func TestGraphsGiveLiveRows(t *testing.T) {
 	}
 	check := func(when string) {
 		linked := 0
-		for _, f := range e.tables.Get(table.ID).Current().Files() {
+		for _, f := range indexedFiles(e, table) {
 			n, _ := f.Indexes().Graphs()
 			linked += n
 		}
@@ -418,7 +425,7 @@ func TestGraphsGiveLiveRows(t *testing.T) {
 			t.Fatalf("%s: %d vectors are in graphs", when, linked)
 		}
 		open := request.KeyBound{Open: true}
-		for _, filter := range [][]request.Filter{nil, {{Column: table.ByName["tag"], Value: int32Value(8)}}, {{Column: table.ByName["tag"], Op: request.OpLT, Value: int32Value(30)}}} {
+		for _, filter := range [][]request.Filter{nil, {{Column: table.ByName["tag"], Value: enginetest.Int32(8)}}, {{Column: table.ByName["tag"], Op: request.OpLT, Value: enginetest.Int32(30)}}} {
 			rd := &request.Read{Table: table, Now: now, Range: request.KeyRange{Start: open, End: open}, Filter: filter}
 			all, found := filtered(t, e, rd), 0
 			for range 10 {
@@ -451,7 +458,7 @@ func TestGraphsGiveLiveRows(t *testing.T) {
 	check("with changes in the memtable")
 	settle()
 	e.Close()
-	e, _ = mustOpen(t, dir, Options{}, table)
+	e = enginetest.Open(t, dir, storage.Options{}, table)
 	defer e.Close()
 	check("after a restart")
 }
