@@ -816,6 +816,11 @@ benchmarks:
     takes: a minute
     run: $GO test ./storage/sstable -run '^$' -bench Compressors
 
+  - name: lz4
+    shows: The LZ4 encoder of SSTables runs beside the LZ4 library's, on numbers, text and random values.
+    takes: seconds
+    run: $GO test ./storage/internal/fastlz4 -run '^$' -bench Compress
+
   - name: migrate
     shows: The two copies of a live migration run beside a scan of Cassandra, and a mirrored write beside a direct one.
     needs: Linux, Java and Maven

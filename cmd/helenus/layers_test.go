@@ -382,6 +382,7 @@ var allowedImports = map[string]string{
 	"storage/internal/cache":        "storage/internal/prefetch",
 	"storage/internal/columnar":     "",
 	"storage/internal/enginetest":   "cql/schema cql/token cql/types storage storage/request storage/row",
+	"storage/internal/fastlz4":      "",
 	"storage/internal/intent":       "cql/schema storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/internal/interval":     "",
 	"storage/viewdiff":              "cql/schema cql/token storage/internal/materialized storage/request storage/row",
@@ -413,7 +414,7 @@ var allowedImports = map[string]string{
 	"storage/snapshot": "cql/schema cql/token cql/types storage/commitlog storage/folder storage/internal/memtable storage/manifest " +
 		"storage/merge storage/request storage/row storage/smallfile storage/sstable storage/table storage/vfs",
 	"storage/sstable": "cql/guardrail cql/schema cql/token cql/types storage/crypt storage/internal/cache storage/internal/columnar " +
-		"storage/internal/prefetch storage/row storage/vfs",
+		"storage/internal/fastlz4 storage/internal/prefetch storage/row storage/vfs",
 	"storage/stall": "storage/vfs",
 	"storage/table": "cql/guardrail cql/schema cql/token cql/types internal/latency storage/commitlog storage/compaction storage/folder " +
 		"storage/index storage/index/legacy storage/index/sai storage/internal/background storage/internal/cache storage/internal/interval " +

@@ -16,6 +16,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/internal/fastlz4"
 )
 
 // CompressionChoice selects the compression of Data.db. Source: Cassandra's setting flush_compression.
@@ -148,6 +149,19 @@ func lz4Level(n int) lz4.CompressionLevel { return 1 << (8 + min(max(n, 1), sche
 type noopCompressor struct{}
 
 func (noopCompressor) compress(dst, chunk []byte) ([]byte, error) { return append(dst, chunk...), nil }
+
+// lz4Fast implements LZ4Compressor of type fast. The LZ4 library takes only the chunks that are too long for the package fastlz4.
+type lz4Fast struct{ long *lz4.Compressor }
+
+func (l *lz4Fast) compress(dst, chunk []byte) ([]byte, error) {
+	if len(chunk) > fastlz4.MaxChunk {
+		if l.long == nil {
+			l.long = new(lz4.Compressor)
+		}
+		return lz4Block(dst, chunk, l.long.CompressBlock)
+	}
+	return fastlz4.AppendBlock(binary.LittleEndian.AppendUint32(dst, uint32(len(chunk))), chunk), nil
+}
 
 // lz4High implements LZ4Compressor of type high.
 type lz4High struct{ c lz4.CompressorHC }

@@ -1,16 +1,18 @@
-package sstable
+package fastlz4
 
 import (
 	"bytes"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/pierrec/lz4/v4"
 )
 
 // TestLZ4 compresses chunks of all kinds and decompresses them with the LZ4 library.
 func TestLZ4(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 3000 {
-		chunk := make([]byte, 1+r.IntN(1<<(1+r.IntN(17))))
+		chunk := make([]byte, 1+r.IntN(1<<(1+r.IntN(16))))
 		for i := 0; i < len(chunk); {
 			n := min(1+r.IntN(1<<r.IntN(14)), len(chunk)-i)
 			switch r.IntN(3) {
@@ -27,12 +29,13 @@ func TestLZ4(t *testing.T) {
 		}
 		checkLZ4(t, chunk)
 	}
+	checkLZ4(t, bytes.Repeat([]byte("longest!"), MaxChunk/8))
 }
 
 func FuzzLZ4(f *testing.F) {
 	f.Add([]byte("a long text a long text a long text a long text a long text"))
 	f.Fuzz(func(t *testing.T, chunk []byte) {
-		if len(chunk) > 0 {
+		if len(chunk) > 0 && len(chunk) <= MaxChunk {
 			checkLZ4(t, chunk)
 		}
 	})
@@ -40,20 +43,16 @@ func FuzzLZ4(f *testing.F) {
 
 func checkLZ4(t *testing.T, chunk []byte) {
 	t.Helper()
-	var l lz4Fast
-	payload, err := l.compress(nil, chunk)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if most := len(chunk) + len(chunk)/255 + 20; len(payload) > most {
+	payload := AppendBlock(nil, chunk)
+	if most := len(chunk) + len(chunk)/255 + 16; len(payload) > most {
 		t.Errorf("%d bytes become %d", len(chunk), len(payload))
 	}
 	got := make([]byte, len(chunk))
-	if err := (lz4Chunks{}).decompress(got, payload); err != nil || !bytes.Equal(got, chunk) {
+	if n, err := lz4.UncompressBlock(payload, got); err != nil || n != len(chunk) || !bytes.Equal(got, chunk) {
 		t.Fatalf("a chunk of %d bytes does not come back: %v", len(chunk), err)
 	}
 	// Cassandra's decompressor, unlike this library, relies on the rules for the end of a block.
-	if start, end := lastMatch(payload[4:]); end > 0 && (start > len(chunk)-lz4Tail || end > len(chunk)-lz4Literals) {
+	if start, end := lastMatch(payload); end > 0 && (start > len(chunk)-lz4Tail || end > len(chunk)-lz4Literals) {
 		t.Errorf("a chunk of %d bytes has a match from %d to %d", len(chunk), start, end)
 	}
 }

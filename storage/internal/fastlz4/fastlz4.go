@@ -1,4 +1,6 @@
-package sstable
+// Package fastlz4 writes the LZ4 blocks of SSTable chunks. Compression is the largest part of a compaction, and this encoder is faster than
+// the LZ4 library's, as BenchmarkCompress shows. Any LZ4 decoder reads its blocks.
+package fastlz4
 
 import (
 	"encoding/binary"
@@ -20,25 +22,9 @@ const (
 	lz4Tail     = 12
 )
 
-// lz4Fast implements LZ4Compressor of type fast. Compression is the largest part of a compaction, and the LZ4 library is too slow
-// for it. So the library takes only the chunks that are too long for lz4Matcher.
-type lz4Fast struct{ long *lz4.Compressor }
-
-func (l *lz4Fast) compress(dst, chunk []byte) ([]byte, error) {
-	if len(chunk) > maxFastChunk {
-		if l.long == nil {
-			l.long = new(lz4.Compressor)
-		}
-		return lz4Block(dst, chunk, l.long.CompressBlock)
-	}
-	m := lz4Matchers.Get().(*lz4Matcher)
-	defer lz4Matchers.Put(m)
-	return m.appendBlock(binary.LittleEndian.AppendUint32(dst, uint32(len(chunk))), chunk), nil
-}
-
 const (
-	// maxFastChunk is the length of the longest chunk whose positions fit into 16 bits.
-	maxFastChunk = 1 << 16
+	// MaxChunk is the length of the longest chunk whose positions fit into 16 bits.
+	MaxChunk = 1 << 16
 	// Literals are copied in one piece of fixed size, which is faster than a call. What the piece has too much is overwritten later.
 	shortLiterals, longLiterals = 16, 64
 	lz4HashBits                 = 13
@@ -48,12 +34,19 @@ const (
 type lz4Matcher struct {
 	// src holds a copy of the chunk. No read at a 16-bit position can leave this array, so the compiler omits the checks of its bounds.
 	// The bytes after the chunk are left over from earlier chunks, and have no influence on the result.
-	src [maxFastChunk + longLiterals]byte
+	src [MaxChunk + longLiterals]byte
 	// seen holds the last position of each hash. It is only a hint, because each match is compared.
 	seen [1 << lz4HashBits]uint16
 }
 
 var lz4Matchers = sync.Pool{New: func() any { return new(lz4Matcher) }}
+
+// AppendBlock appends the LZ4 block of a chunk of at most MaxChunk bytes. It may overwrite the spare capacity of dst.
+func AppendBlock(dst, chunk []byte) []byte {
+	m := lz4Matchers.Get().(*lz4Matcher)
+	defer lz4Matchers.Put(m)
+	return m.appendBlock(dst, chunk)
+}
 
 // word returns the eight bytes that begin "skip" bytes after a position.
 func (m *lz4Matcher) word(at uint16, skip int) uint64 {
