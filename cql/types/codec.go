@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/vint"
 )
 
 // errCollection is returned for a collection whose bytes end too early. Validate has its own error, which names the
@@ -159,7 +160,7 @@ func (t *Type) NextItem(v []byte) (elem, tail []byte, ok bool) {
 		}
 		return v[:n:n], v[n:], true
 	}
-	n, tail, ok := UnsignedVint(v)
+	n, tail, ok := vint.Read(v)
 	if !ok || n > uint64(len(tail)) {
 		return nil, nil, false
 	}
@@ -169,7 +170,7 @@ func (t *Type) NextItem(v []byte) (elem, tail []byte, ok bool) {
 // AppendItem appends one element to a vector. t is the type of the vector.
 func (t *Type) AppendItem(dst, elem []byte) []byte {
 	if _, fixed := t.Elems[0].FixedLen(); !fixed {
-		dst = AppendUnsignedVint(dst, uint64(len(elem)))
+		dst = vint.Append(dst, uint64(len(elem)))
 	}
 	return append(dst, elem...)
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/vint"
 )
 
 // DurationValue is a value of the duration type: months, days and nanoseconds, which are separate and all have the same
@@ -15,7 +16,7 @@ type DurationValue struct {
 
 // AppendDuration appends the encoding of d: three signed vints.
 func AppendDuration(dst []byte, d DurationValue) []byte {
-	return AppendVint(AppendVint(AppendVint(dst, int64(d.Months)), int64(d.Days)), d.Nanos)
+	return vint.AppendSigned(vint.AppendSigned(vint.AppendSigned(dst, int64(d.Months)), int64(d.Days)), d.Nanos)
 }
 
 // ParseDurationBytes decodes a duration. Like Cassandra, it ignores further bytes. The error is an InvalidRequest.
@@ -24,9 +25,9 @@ func ParseDurationBytes(v []byte) (DurationValue, error) {
 	if len(v) < 3 {
 		return DurationValue{}, cql.Invalidf("Expected at least 3 bytes for a duration (%d)", len(v))
 	}
-	months, v, ok1 := Vint(v)
-	days, v, ok2 := Vint(v)
-	nanos, _, ok3 := Vint(v)
+	months, v, ok1 := vint.ReadSigned(v)
+	days, v, ok2 := vint.ReadSigned(v)
+	nanos, _, ok3 := vint.ReadSigned(v)
 	switch {
 	case !ok1 || !ok2 || !ok3:
 		return DurationValue{}, cql.Invalidf("Not enough bytes to read a duration")

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/vint"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -62,9 +62,9 @@ func errPagingState() error { return cql.Protocolf("Invalid value for the paging
 func (p *page) append(dst []byte) []byte {
 	start := len(dst)
 	dst = append(dst, pageVersion, 0, 0, 0, 0, 0, 0, 0, 0)
-	dst = types.AppendUnsignedVint(dst, uint64(p.remaining+1))
-	dst = types.AppendUnsignedVint(dst, uint64(p.inPartition+1))
-	dst = types.AppendUnsignedVint(dst, uint64(len(p.key)))
+	dst = vint.Append(dst, uint64(p.remaining+1))
+	dst = vint.Append(dst, uint64(p.inPartition+1))
+	dst = vint.Append(dst, uint64(len(p.key)))
 	dst = append(dst, p.key...)
 	form := len(dst)
 	if p.clustering == nil {
@@ -75,7 +75,7 @@ func (p *page) append(dst []byte) []byte {
 			dst[len(dst)-1], values = 2, values[:slices.IndexFunc(values, func(v []byte) bool { return v == nil })]
 		}
 		for _, v := range values {
-			dst = types.AppendUnsignedVint(dst, uint64(len(v)))
+			dst = vint.Append(dst, uint64(len(v)))
 			dst = append(dst, v...)
 		}
 	}
@@ -111,7 +111,7 @@ func decodePage(b []byte, t *schema.Table) (*page, error) {
 	}
 	body, ok := b[9:], true
 	number := func(limit uint64) int {
-		n, tail, good := types.UnsignedVint(body)
+		n, tail, good := vint.Read(body)
 		if ok = ok && good && n <= limit; !ok {
 			return 0
 		}

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/vint"
 )
 
 // Applications hand out paging states as cursors, and a proxy may send the same state to two clusters. A state must therefore stay valid
@@ -44,7 +44,7 @@ func (p *page) encode(own bool) []byte {
 				values = appendCounted(values, v)
 			}
 		}
-		mark = append(types.AppendUnsignedVint(mark, header), values...)
+		mark = append(vint.Append(mark, header), values...)
 	}
 	count := func(n int) uint64 {
 		if n < 0 {
@@ -52,15 +52,15 @@ func (p *page) encode(own bool) []byte {
 		}
 		return uint64(n)
 	}
-	b := types.AppendUnsignedVint(appendCounted(appendCounted(nil, p.key), mark), count(p.remaining))
+	b := vint.Append(appendCounted(appendCounted(nil, p.key), mark), count(p.remaining))
 	if p.clustering == nil {
 		return append(b, 0)
 	}
-	return types.AppendUnsignedVint(b, count(p.inPartition))
+	return vint.Append(b, count(p.inPartition))
 }
 
 func appendCounted(dst, v []byte) []byte {
-	return append(types.AppendUnsignedVint(dst, uint64(len(v))), v...)
+	return append(vint.Append(dst, uint64(len(v))), v...)
 }
 
 // pageReader parses a paging state in Cassandra's form. Its flag "ok" becomes false if the state is too short or invalid. Its flag "v3"
@@ -87,7 +87,7 @@ func (r *pageReader) number(width uint64) uint64 {
 		copy(b[8-width:], r.take(width))
 		return binary.BigEndian.Uint64(b[:])
 	}
-	n, tail, ok := types.UnsignedVint(r.rest)
+	n, tail, ok := vint.Read(r.rest)
 	if r.ok = r.ok && ok; !r.ok {
 		return 0
 	}

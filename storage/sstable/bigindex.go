@@ -3,9 +3,9 @@ package sstable
 import (
 	"bytes"
 	"encoding/binary"
-	"math/bits"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/internal/vint"
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -184,9 +184,10 @@ func passEntries(w *window, pos, end int64, key []byte) int64 {
 		if len(b) < n+10 || b[n-1] == last && bytes.Equal(b[2:n], key) {
 			break
 		}
-		if n += 1 + bits.LeadingZeros8(^b[n]); b[n] == 0 {
+		n += vint.Size(b[n])
+		if b[n] == 0 {
 			n++
-		} else if size, at := uvintAt(b, n); holds(b, at, size) {
+		} else if size, at := vint.At(b, n); holds(b, at, size) {
 			n = at + int(size)
 		} else {
 			break

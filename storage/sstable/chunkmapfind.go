@@ -3,6 +3,8 @@ package sstable
 import (
 	"bytes"
 	"encoding/binary"
+
+	"github.com/helenusdb/helenus/internal/vint"
 )
 
 // verdict is the outcome of a lookup by the chunk map.
@@ -110,8 +112,8 @@ func (f *Finder) passRows(v *Projection, b []byte, i int) int {
 			i += 1 + int(b[i])
 			continue
 		}
-		// A size of several bytes that uvintAt refuses, because it is near the end of b, belongs to a row that ends after b.
-		size, body := uvintAt(b, i)
+		// A size of several bytes that vint.At refuses, because it is near the end of b, belongs to a row that ends after b.
+		size, body := vint.At(b, i)
 		if !holds(b, body, size) {
 			return len(b)
 		}

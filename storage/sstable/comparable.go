@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/vint"
 )
 
 // The bytes that separate and end the components of a byte-comparable sequence. Source:
@@ -223,7 +224,7 @@ func appendVarint(dst, v []byte) []byte {
 	}
 	dst = append(dst, ^sign)
 	start := len(dst)
-	dst = appendUvint(dst, uint64(len(magnitude)-longVarint))
+	dst = vint.Append(dst, uint64(len(magnitude)-longVarint))
 	for i := start; i < len(dst); i++ {
 		dst[i] ^= sign
 	}

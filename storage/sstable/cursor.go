@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"math/bits"
+
+	"github.com/helenusdb/helenus/internal/vint"
 )
 
 func isEOF(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) }
@@ -122,22 +123,21 @@ func (c *cursor) uvint() uint64 {
 		return 0
 	}
 	first := c.b[c.i]
-	c.i++
 	if first < 0x80 {
+		c.i++
 		return uint64(first)
 	}
-	n := bits.LeadingZeros8(^first)
-	b := c.take(n)
-	if b == nil {
+	if v, next := vint.At(c.b, c.i); next <= len(c.b) {
+		c.i = next
+		return v
+	}
+	v, tail, ok := vint.Read(c.b[c.i:])
+	if !ok {
+		c.i++
+		c.short(vint.Size(first) - 1)
 		return 0
 	}
-	v := uint64(0)
-	if n < 8 {
-		v = uint64(first & (0xff >> n))
-	}
-	for _, x := range b {
-		v = v<<8 | uint64(x)
-	}
+	c.i = len(c.b) - len(tail)
 	return v
 }
 
@@ -201,20 +201,3 @@ func (c *cursor) vbytes() []byte {
 // utf reads a string that Java's writeUTF has written. Java's encoding differs from UTF-8 only for characters that SSTables do not use, so
 // the bytes are treated as UTF-8.
 func (c *cursor) utf() string { return string(c.sbytes()) }
-
-// appendUvint appends v as Cassandra's unsigned variable-length integer.
-func appendUvint(dst []byte, v uint64) []byte {
-	n := (639-9*bits.LeadingZeros64(v|1))>>6 - 1
-	if n == 8 {
-		return binary.BigEndian.AppendUint64(append(dst, 0xff), v)
-	}
-	first := byte(0)
-	if n > 0 {
-		first = ^byte(0xff >> n)
-	}
-	dst = append(dst, first|byte(v>>(8*n)))
-	for i := n - 1; i >= 0; i-- {
-		dst = append(dst, byte(v>>(8*i)))
-	}
-	return dst
-}

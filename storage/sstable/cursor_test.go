@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/hex"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/vint"
 )
 
 func unhex(t testing.TB, s string) []byte {
@@ -24,7 +26,7 @@ func TestUvint(t *testing.T) {
 		{0, "00"}, {127, "7f"}, {128, "8080"}, {16383, "bfff"}, {16384, "c04000"}, {2097151, "dfffff"}, {1 << 32, "f100000000"},
 		{1<<56 - 1, "feffffffffffffff"}, {1 << 56, "ff0100000000000000"}, {1<<64 - 1, "ffffffffffffffffff"},
 	} {
-		if got := appendUvint(nil, c.v); !bytes.Equal(got, unhex(t, c.b)) {
+		if got := vint.Append(nil, c.v); !bytes.Equal(got, unhex(t, c.b)) {
 			t.Errorf("%d is written as %x, want %s", c.v, got, c.b)
 		}
 		cur := cursor{b: unhex(t, c.b)}

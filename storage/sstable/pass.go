@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/vint"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -169,7 +170,7 @@ func (w *Writer) passRow(d *decoder, r *route, b []byte, start int, run *row.Run
 		return 0
 	}
 	head := i
-	size, i := uvintAt(b, i)
+	size, i := vint.At(b, i)
 	if size > mostPassed || !holds(b, i, size) {
 		return 0
 	}
@@ -177,13 +178,13 @@ func (w *Writer) passRow(d *decoder, r *route, b []byte, start int, run *row.Run
 	if run.Alone && (end == len(b) || b[end] != flagEnd) {
 		return 0
 	}
-	_, i = uvintAt(b, i) // the size of the previous item
+	_, i = vint.At(b, i) // the size of the previous item
 	at, buf, prefix := w.data.position(), w.data.buf, len(w.data.buf)+1
 	if timestamp, cells := r.plainBody(d, b, i, end, flags); cells > 0 && timestamp > run.Cover {
 		w.seen.plain(timestamp, int64(len(d.v.regular.list)))
 		delta := uint64(timestamp - w.enc.minTimestamp)
-		buf = appendSizes(appendShort(buf, b[start:head]), vintLen(delta)+end-cells, at-w.part.previous)
-		buf = append(appendVint(buf, delta), b[cells:end]...)
+		buf = appendSizes(appendShort(buf, b[start:head]), vint.Len(delta)+end-cells, at-w.part.previous)
+		buf = append(vint.Append(buf, delta), b[cells:end]...)
 	} else {
 		flags, copied := w.passBody(d, r, b, i, end, flags, &run.Terms)
 		if copied == 0 {
@@ -208,7 +209,7 @@ func (r *route) plainBody(d *decoder, b []byte, i, end int, flags byte) (timesta
 	if flags != flagTimestamp|flagAll || !r.plain {
 		return 0, 0
 	}
-	n, cells := uvintAt(b, i)
+	n, cells := vint.At(b, i)
 	b, i = b[:end], cells
 	for k := range d.v.regular.list {
 		if i+1 >= len(b) || b[i] != cellRowTimestamp {
@@ -254,7 +255,7 @@ func valueAt(b []byte, i int, t valueType) (from, to int) {
 	case t.fixed < 0 && i < len(b) && b[i]-1 < 0x7f:
 		return i + 1, i + 1 + int(b[i])
 	case t.fixed < 0:
-		if n, from := uvintAt(b, i); n > 0 && n <= mostPassed && from-i == vintLen(n) {
+		if n, from := vint.At(b, i); n > 0 && n <= mostPassed && from-i == vint.Len(n) {
 			return from, from + int(n)
 		}
 	}
@@ -282,7 +283,8 @@ func (w *Writer) passBody(d *decoder, r *route, b []byte, i, end int, flags byte
 	present := uint64(1)<<len(columns) - 1
 	if flags&flagAll == 0 {
 		var absent uint64
-		if absent, i = uvintAt(b, i); absent&^present != 0 {
+		absent, i = vint.At(b, i)
+		if absent&^present != 0 {
 			return 0, 0
 		}
 		present &^= absent
@@ -299,7 +301,7 @@ func (w *Writer) passBody(d *decoder, r *route, b []byte, i, end int, flags byte
 		missing &^= 1 << (at & 63)
 	}
 	if flags |= flagAll; missing != 0 {
-		flags, e.body = flags&^flagAll, appendVint(e.body, missing)
+		flags, e.body = flags&^flagAll, vint.Append(e.body, missing)
 	}
 	// alike holds the flags of a cell that has the times of its row. No cell has these flags in a row without a marker.
 	alike := -1
@@ -394,7 +396,7 @@ func (w *Writer) passColumn(d *decoder, b []byte, i, end int, flags byte, col *c
 		if n = c.count(1); c.err != nil || n == 0 && deletion.IsLive() {
 			return end + 1
 		}
-		e.body = appendVint(e.body, uint64(n))
+		e.body = vint.Append(e.body, uint64(n))
 	}
 	for range n {
 		k := len(x.Cells)

@@ -2,9 +2,9 @@ package sstable
 
 import (
 	"encoding/binary"
-	"math/bits"
 	"slices"
 
+	"github.com/helenusdb/helenus/internal/vint"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -83,7 +83,7 @@ func (d *decoder) plain(b []byte, start int) int {
 		i++
 		for k := range v.values {
 			if n = uint64(v.values[k].fixed); int64(n) < 0 {
-				n, i = uvintAt(b, i)
+				n, i = vint.At(b, i)
 			}
 			if !holds(b, i, n) {
 				return 0
@@ -93,15 +93,17 @@ func (d *decoder) plain(b []byte, start int) int {
 		}
 		r.Clustering = d.clustering
 	}
-	if n, i = uvintAt(b, i); n == 0 || !holds(b, i, n) {
+	n, i = vint.At(b, i)
+	if n == 0 || !holds(b, i, n) {
 		return 0
 	}
 	end := i + int(n)
-	n, i = uvintAt(b, i+1+bits.LeadingZeros8(^b[i])) // the index skips the stored size of the previous item
+	n, i = vint.At(b, i+vint.Size(b[i])) // the index skips the stored size of the previous item
 	r.Liveness = row.Liveness{Timestamp: int64(n) + d.head.MinTimestamp, Expiry: row.NoLocal}
 	columns := v.regular.list
 	if flags&flagAll == 0 {
-		if absent, i = uvintAt(b, i); absent>>len(columns) != 0 {
+		absent, i = vint.At(b, i)
+		if absent>>len(columns) != 0 {
 			return 0
 		}
 	}
@@ -115,13 +117,13 @@ func (d *decoder) plain(b []byte, start int) int {
 		}
 		col, how, timestamp := &columns[k], b[i], r.Liveness.Timestamp
 		if i++; how&cellRowTimestamp == 0 {
-			n, i = uvintAt(b, i)
+			n, i = vint.At(b, i)
 			timestamp = int64(n) + d.head.MinTimestamp
 		}
 		if n = uint64(col.value.fixed); how&cellEmpty != 0 {
 			n = 0
 		} else if int64(n) < 0 {
-			n, i = uvintAt(b, i)
+			n, i = vint.At(b, i)
 		}
 		if !holds(b, i, n) {
 			return 0
@@ -146,17 +148,3 @@ func (d *decoder) plain(b []byte, start int) int {
 
 // holds reports whether b has n bytes from i on.
 func holds(b []byte, i int, n uint64) bool { return i <= len(b) && n <= uint64(len(b)-i) }
-
-// uvintAt decodes the variable-length integer at b[i], and returns it with the position after it. It loads eight bytes at once. If fewer
-// than eight bytes remain, or the integer is nine bytes long, it returns a position beyond the end of b.
-func uvintAt(b []byte, i int) (uint64, int) {
-	if i > len(b)-8 || b[i] == 0xff {
-		return 0, len(b) + 1
-	}
-	v := binary.BigEndian.Uint64(b[i:])
-	if int64(v) >= 0 {
-		return v >> 56, i + 1
-	}
-	n := bits.LeadingZeros64(^v) + 1
-	return v << (n & 63) >> (-7 * n & 63), i + n
-}

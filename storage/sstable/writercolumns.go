@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/vint"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -122,12 +123,12 @@ func (cs *fileColumns) appendSubset(dst []byte) []byte {
 		for _, at := range cs.present {
 			missing &^= 1 << at
 		}
-		return appendVint(dst, missing)
+		return vint.Append(dst, missing)
 	}
-	dst = appendVint(dst, uint64(n-len(cs.present)))
+	dst = vint.Append(dst, uint64(n-len(cs.present)))
 	if len(cs.present) < n/2 {
 		for _, at := range cs.present {
-			dst = appendVint(dst, uint64(at))
+			dst = vint.Append(dst, uint64(at))
 		}
 		return dst
 	}
@@ -137,7 +138,7 @@ func (cs *fileColumns) appendSubset(dst []byte) []byte {
 			next++
 			continue
 		}
-		dst = appendVint(dst, uint64(at))
+		dst = vint.Append(dst, uint64(at))
 	}
 	return dst
 }

@@ -4,26 +4,11 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"math/bits"
 	"slices"
 
+	"github.com/helenusdb/helenus/internal/vint"
 	"github.com/helenusdb/helenus/storage/row"
 )
-
-// appendVint appends v as Cassandra's unsigned variable-length integer.
-func appendVint(dst []byte, v uint64) []byte {
-	if v < 0x80 {
-		return append(dst, byte(v))
-	}
-	n := (639 - 9*bits.LeadingZeros64(v)) >> 6 // total number of bytes
-	if n == 9 {
-		return binary.BigEndian.AppendUint64(append(dst, 0xff), v)
-	}
-	// The encoding begins with n-1 bits set to 1 and one bit set to 0, followed by the value. Shift it left, so that it starts in the
-	// first of the eight bytes.
-	v |= uint64(1<<(n-1)-1) << (7*n + 1)
-	return binary.BigEndian.AppendUint64(dst, v<<(64-8*n))[:len(dst)+n]
-}
 
 // shortPiece is the number of bytes that appendShort moves at once.
 const shortPiece = 16
@@ -37,9 +22,6 @@ func appendShort(dst, b []byte) []byte {
 	}
 	return append(dst, b...)
 }
-
-// vintLen returns the length of appendVint's encoding.
-func vintLen(v uint64) int { return (639 - 9*bits.LeadingZeros64(v|1)) >> 6 }
 
 // encoder encodes rows and markers for Data.db and passes them to the collector.
 type encoder struct {
@@ -100,16 +82,16 @@ func (e *encoder) visible(r *row.Row, enclosing row.Deletion) *row.Row {
 }
 
 func (e *encoder) timestamp(dst []byte, ts int64) []byte {
-	return appendVint(dst, uint64(ts-e.minTimestamp))
+	return vint.Append(dst, uint64(ts-e.minTimestamp))
 }
 
 // This method appends a local deletion time, as the signed 32-bit difference from the minimum in the header.
 func (e *encoder) local(dst []byte, second int64) []byte {
-	return appendVint(dst, uint64(int64(int32(storedLocal(second, e.version)-e.minLocal))))
+	return vint.Append(dst, uint64(int64(int32(storedLocal(second, e.version)-e.minLocal))))
 }
 
 func (e *encoder) ttl(dst []byte, ttl int32) []byte {
-	return appendVint(dst, uint64(int64(ttl)-e.minTTL))
+	return vint.Append(dst, uint64(int64(ttl)-e.minTTL))
 }
 
 func (e *encoder) deletion(dst []byte, d row.Deletion) []byte {
@@ -120,13 +102,13 @@ func (e *encoder) deletion(dst []byte, d row.Deletion) []byte {
 // liveComplex appends a column deletion that deletes nothing. If one multi-cell column of a row has a deletion, the format requires one
 // for each of the others too.
 func (e *encoder) liveComplex(dst []byte) []byte {
-	return appendVint(e.timestamp(dst, row.NoTimestamp), uint64(int64(int32(math.MaxUint32-e.minLocal))))
+	return vint.Append(e.timestamp(dst, row.NoTimestamp), uint64(int64(int32(math.MaxUint32-e.minLocal))))
 }
 
 // append appends a non-empty value in the encoding of its type.
 func (v valueType) append(dst, value []byte) ([]byte, error) {
 	if v.fixed < 0 {
-		dst = appendVint(dst, uint64(len(value)))
+		dst = vint.Append(dst, uint64(len(value)))
 	} else if len(value) != v.fixed {
 		return dst, fmt.Errorf("a value of %d bytes in a column whose values must have %d", len(value), v.fixed)
 	}
@@ -146,7 +128,7 @@ func (e *encoder) clustering(dst []byte, values [][]byte) ([]byte, error) {
 				header |= 1 << (2 * j)
 			}
 		}
-		dst = appendVint(dst, header)
+		dst = vint.Append(dst, header)
 		for j, v := range group {
 			if len(v) == 0 {
 				continue
@@ -242,7 +224,7 @@ const largeRow, rowSlack = 256 << 10, 256 << 10
 
 // appendSizes appends the end of a row's head: the size of the rest of the row, and the size of the previous row or marker.
 func appendSizes(dst []byte, body int, previous int64) []byte {
-	return appendVint(appendVint(dst, uint64(body+vintLen(uint64(previous)))), uint64(previous))
+	return vint.Append(vint.Append(dst, uint64(body+vint.Len(uint64(previous)))), uint64(previous))
 }
 
 // column appends the cells of one column of a row.
@@ -269,7 +251,7 @@ func (e *encoder) column(dst []byte, r *row.Row, c *fileColumn, complexes bool) 
 			n--
 		}
 	}
-	dst = appendVint(dst, uint64(n))
+	dst = vint.Append(dst, uint64(n))
 	if n > 0 {
 		e.stats.columns++
 	}
@@ -314,7 +296,7 @@ func (e *encoder) cell(dst []byte, r *row.Row, c *row.Cell, col *fileColumn) ([]
 		}
 	}
 	if col.complex {
-		dst = append(appendVint(dst, uint64(len(c.Path))), c.Path...)
+		dst = append(vint.Append(dst, uint64(len(c.Path))), c.Path...)
 	}
 	if flags&cellEmpty != 0 {
 		return dst, nil
@@ -360,6 +342,6 @@ func (e *encoder) marker(dst []byte, m *row.Marker, kind BoundKind, previous int
 		return dst, prefix, err
 	}
 	prefix[1] = len(dst)
-	dst = appendVint(dst, uint64(len(body)+vintLen(uint64(previous))))
-	return append(appendVint(dst, uint64(previous)), body...), prefix, nil
+	dst = vint.Append(dst, uint64(len(body)+vint.Len(uint64(previous))))
+	return append(vint.Append(dst, uint64(previous)), body...), prefix, nil
 }

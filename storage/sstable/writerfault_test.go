@@ -244,19 +244,6 @@ func TestFilterShape(t *testing.T) {
 	}
 }
 
-// TestAppendVint compares with a simple encoder.
-func TestAppendVint(t *testing.T) {
-	for shift := range 64 {
-		for _, d := range []uint64{0, 1, ^uint64(0)} {
-			v := uint64(1)<<shift + d
-			a, b := appendVint([]byte{9}, v), appendUvint([]byte{9}, v)
-			if string(a) != string(b) || vintLen(v) != len(a)-1 {
-				t.Errorf("%x: %x, not %x", v, a, b)
-			}
-		}
-	}
-}
-
 // TestWriterHidden checks that the writer leaves out data that a deletion in the same table covers. Cassandra does not
 // merge the data within a single SSTable, so it would show it.
 func TestWriterHidden(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 
+	"github.com/helenusdb/helenus/internal/vint"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -38,15 +39,15 @@ func (x *indexWriter) add(key []byte, position int64, b *blockBuilder, del row.D
 	x.keys++
 	x.last = appendShort(x.last[:0], key)
 	dst := appendShort(binary.BigEndian.AppendUint16(x.out.buf, uint16(len(key))), key)
-	dst = appendVint(dst, uint64(position))
+	dst = vint.Append(dst, uint64(position))
 	if len(b.offsets) < 2 {
 		x.out.buf = append(dst, 0)
 		return x.out.spill()
 	}
-	b.entry = appendVint(b.entry[:0], uint64(b.head))
+	b.entry = vint.Append(b.entry[:0], uint64(b.head))
 	b.entry = appendDeletion(b.entry, del, b.version)
-	b.entry = appendVint(b.entry, uint64(len(b.offsets)))
-	dst = appendVint(dst, uint64(len(b.entry)+len(b.blocks)+4*len(b.offsets)))
+	b.entry = vint.Append(b.entry, uint64(len(b.offsets)))
+	dst = vint.Append(dst, uint64(len(b.entry)+len(b.blocks)+4*len(b.offsets)))
 	dst = append(append(dst, b.entry...), b.blocks...)
 	for _, o := range b.offsets {
 		dst = binary.BigEndian.AppendUint32(dst, o)
@@ -135,9 +136,9 @@ func (b *blockBuilder) close(kind BoundKind, prefix []byte, end int64, open row.
 	b.offsets = append(b.offsets, uint32(min(len(b.blocks), math.MaxInt32)))
 	b.blocks = append(b.blocks, b.first...)
 	b.blocks = appendKind(b.blocks, kind, prefix)
-	b.blocks = appendVint(b.blocks, uint64(b.start))
+	b.blocks = vint.Append(b.blocks, uint64(b.start))
 	width := end - b.start - widthBase
-	b.blocks = appendVint(b.blocks, uint64(width<<1^width>>63))
+	b.blocks = vint.Append(b.blocks, uint64(width<<1^width>>63))
 	if open.IsLive() {
 		b.blocks = append(b.blocks, 0)
 	} else {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/vint"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -18,7 +19,7 @@ func appendUTF(dst []byte, s string) []byte {
 }
 
 // appendVBytes appends a variable-length integer and a string.
-func appendVBytes(dst []byte, s string) []byte { return append(appendVint(dst, uint64(len(s))), s...) }
+func appendVBytes(dst []byte, s string) []byte { return append(vint.Append(dst, uint64(len(s))), s...) }
 
 // storedLocal converts a local deletion time to the form in which the format version v stores it. A time beyond that version's range is
 // capped at the greatest possible value.
@@ -115,7 +116,7 @@ func (s *Stats) appendTo(dst []byte, v Version) []byte {
 
 // encode sets c.encoded from the other fields.
 func (c *Covered) encode(e *encoder) (err error) {
-	dst := appendVint(nil, uint64(len(c.Types)))
+	dst := vint.Append(nil, uint64(len(c.Types)))
 	for _, t := range c.Types {
 		dst = appendVBytes(dst, t)
 	}
@@ -151,16 +152,16 @@ func appendPrefix(dst []byte, values [][]byte) []byte {
 
 // appendTo appends the component HEADER.
 func (h *Header) appendTo(dst []byte) []byte {
-	dst = appendVint(dst, uint64(h.MinTimestamp-epochMicros))
-	dst = appendVint(dst, uint64(int64(int32(storedLocal(h.MinLocal, NB)-epochSeconds))))
-	dst = appendVint(dst, uint64(h.MinTTL))
+	dst = vint.Append(dst, uint64(h.MinTimestamp-epochMicros))
+	dst = vint.Append(dst, uint64(int64(int32(storedLocal(h.MinLocal, NB)-epochSeconds))))
+	dst = vint.Append(dst, uint64(h.MinTTL))
 	dst = appendVBytes(dst, h.KeyType)
-	dst = appendVint(dst, uint64(len(h.ClusteringTypes)))
+	dst = vint.Append(dst, uint64(len(h.ClusteringTypes)))
 	for _, t := range h.ClusteringTypes {
 		dst = appendVBytes(dst, t)
 	}
 	for _, columns := range [][]HeaderColumn{h.Static, h.Regular} {
-		dst = appendVint(dst, uint64(len(columns)))
+		dst = vint.Append(dst, uint64(len(columns)))
 		for i := range columns {
 			dst = appendVBytes(appendVBytes(dst, columns[i].Name), columns[i].Type)
 		}

@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/helenusdb/helenus/internal/vint"
 )
 
 // slack is the room behind a buffer, so that short pieces can be moved as whole words.
@@ -230,21 +232,21 @@ func (d *decoder) run(steps []step, at int) int {
 			at++
 		case doSizes:
 			d.row.size = at
-			at += 1 + putVint((*[9]byte)(room[s.length&31+1:]), uint64(d.row.begun-d.row.previous))
+			at += 1 + vint.Put((*[9]byte)(room[s.length&31+1:]), uint64(d.row.begun-d.row.previous))
 		case doVint:
-			at += putVint(to, d.value(s))
+			at += vint.Put(to, d.value(s))
 		case doTime:
 			d.row.time = d.value(s)
-			at += putVint(to, d.row.time)
+			at += vint.Put(to, d.row.time)
 		case doTimeAfter:
 			d.row.time += d.value(s)
-			at += putVint(to, d.row.time)
+			at += vint.Put(to, d.row.time)
 		case doLocal:
 			d.row.local = d.value(s)
-			at += putVint(to, d.row.local)
+			at += vint.Put(to, d.row.local)
 		case doLocalAfter:
 			d.row.local += d.value(s)
-			at += putVint(to, d.row.local)
+			at += vint.Put(to, d.row.local)
 		case doUUIDTime:
 			v := d.value(s)
 			binary.BigEndian.PutUint64(to[:], v<<32|v>>32&0xffff<<16|v>>48)
@@ -257,7 +259,7 @@ func (d *decoder) run(steps []step, at int) int {
 			at = d.writeString(at+2, v)
 		case doVintString:
 			v := d.value(s)
-			at = d.writeString(at+putVint(to, uint64(uint32(v))), v)
+			at = d.writeString(at+vint.Put(to, uint64(uint32(v))), v)
 		}
 	}
 	return at
@@ -295,7 +297,7 @@ func (d *decoder) endRow(at, end int) int {
 		return end
 	}
 	var size [9]byte
-	n := putVint(&size, uint64(end-at-1))
+	n := vint.Put(&size, uint64(end-at-1))
 	if n > 1 {
 		copy(d.out[at+n:], d.out[at+1:end])
 	}
