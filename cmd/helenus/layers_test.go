@@ -21,7 +21,7 @@ const module = "github.com/helenusdb/helenus"
 // importedAnywhere lists the helpers that every package may import.
 const importedAnywhere = "cql/errorcount cql/tuning cql/unsynced internal/backoff internal/cgroup internal/dialer internal/immutable internal/invariant internal/longlock " +
 	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/redact internal/sliceutil internal/wake internal/keylock internal/throttle " +
-	"internal/noeffect internal/shellword internal/vint"
+	"internal/binread internal/noeffect internal/shellword internal/vint"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
 var allowedImports = map[string]string{
@@ -300,6 +300,7 @@ var allowedImports = map[string]string{
 		"cluster/instance/testdb/cqlfiles cql/intercept",
 
 	"internal/backoff": "",
+	"internal/binread": "",
 	"internal/cgroup":  "",
 	"internal/cost":    "",
 	"internal/dialer":  "",

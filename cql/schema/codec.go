@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/binread"
 )
 
 // The encoding of changes: a version byte, a byte for the kind of change, then its fields in the order of the struct.
@@ -129,14 +130,14 @@ func DecodeChange(b []byte) (Change, error) { return decodeChange(b, maxTypeDept
 func DecodeStored(b []byte) (Change, error) { return decodeChange(b, maxTypeDepth+maxTypeNodes) }
 
 func decodeChange(b []byte, maxDepth int) (Change, error) {
-	d := &decoder{b: b, maxDepth: maxDepth}
-	version := d.byte()
+	d := &decoder{Reader: binread.Reader{B: b}, maxDepth: maxDepth}
+	version := d.Byte()
 	d.early = version < chainFormat
 	if version > newestFormat {
 		return nil, fmt.Errorf("%w: a newer Helenus has written it (format %d)", ErrBadChange, version)
 	}
 	var c Change
-	switch op := d.byte(); op {
+	switch op := d.Byte(); op {
 	case opPutKeyspace:
 		c = &PutKeyspace{d.string(), d.bool(), d.stringMap()}
 	case opRemoveKeyspace:
@@ -150,7 +151,7 @@ func decodeChange(b []byte, maxDepth int) (Change, error) {
 	case opPutType:
 		t := d.typ(0)
 		if t.Kind != types.UDT || t.Frozen {
-			d.bad = true
+			d.Fail()
 		}
 		c = &PutType{t}
 	case opRemoveType:
@@ -162,12 +163,12 @@ func decodeChange(b []byte, maxDepth int) (Change, error) {
 	case opPutNote:
 		c = &PutNote{d.string(), Subject{d.string(), uint32(d.id())}, d.note()}
 	default:
-		d.bad = true
+		d.Fail()
 	}
 	if d.deep {
 		return nil, errTooDeep
 	}
-	if d.bad || len(d.b) > 0 || version != FormatOf(c) {
+	if d.Bad || len(d.B) > 0 || version != FormatOf(c) {
 		return nil, ErrBadChange
 	}
 	return c, nil
@@ -304,35 +305,17 @@ func appendOptions(dst []byte, o *Options) []byte {
 	return appendOptBool(appendOptBool(dst, o.AllowAutoSnapshot), o.IncrementalBackups)
 }
 
-// decoder reads the fields of an encoded change from a byte slice. After the first error, the flag "bad" is set and every further read
-// returns a zero value.
+// decoder reads the fields of an encoded change. A field that is well-formed but invalid also sets the flag Bad, which ends each list.
 type decoder struct {
-	early     bool // see Index.early
-	b         []byte
-	maxDepth  int
-	bad, deep bool // deep says that a type exceeded maxDepth
-}
-
-func (d *decoder) take(n uint64) []byte {
-	if d.bad || n > uint64(len(d.b)) {
-		d.bad, d.b = true, nil
-		return nil
-	}
-	v := d.b[:n]
-	d.b = d.b[n:]
-	return v
-}
-
-func (d *decoder) byte() byte {
-	if v := d.take(1); v != nil {
-		return v[0]
-	}
-	return 0
+	binread.Reader
+	early    bool // see Index.early
+	maxDepth int
+	deep     bool // deep says that a type exceeded maxDepth
 }
 
 func (d *decoder) bool() bool {
-	v := d.byte()
-	d.bad = d.bad || v > 1
+	v := d.Byte()
+	d.Bad = d.Bad || v > 1
 	return v == 1
 }
 
@@ -344,52 +327,18 @@ func (d *decoder) optBool() *bool {
 	return &v
 }
 
-func (d *decoder) uvarint() uint64 {
-	v, n := binary.Uvarint(d.b)
-	if n <= 0 {
-		d.bad, d.b = true, nil
-		return 0
-	}
-	d.take(uint64(n))
-	return v
-}
-
-func (d *decoder) varint() int64 {
-	v, n := binary.Varint(d.b)
-	if n <= 0 {
-		d.bad, d.b = true, nil
-		return 0
-	}
-	d.take(uint64(n))
-	return v
-}
-
 func (d *decoder) int32() int32 {
-	v := d.varint()
-	d.bad = d.bad || v != int64(int32(v))
+	v := d.Varint()
+	d.Bad = d.Bad || v != int64(int32(v))
 	return int32(v)
 }
 
-func (d *decoder) id() ColumnID {
-	v := d.uvarint()
-	d.bad = d.bad || v > math.MaxUint32
-	return ColumnID(v)
-}
+func (d *decoder) id() ColumnID { return ColumnID(d.UvarintUpTo(math.MaxUint32)) }
 
-// count reads the length of a list that follows. Each element of the list must take at least one byte.
-func (d *decoder) count() int {
-	n := d.uvarint()
-	if n > uint64(len(d.b)) {
-		d.bad, d.b = true, nil
-		return 0
-	}
-	return int(n)
-}
-
-func (d *decoder) string() string { return string(d.take(d.uvarint())) }
+func (d *decoder) string() string { return string(d.Bytes()) }
 
 func (d *decoder) float() float64 {
-	v := d.take(8)
+	v := d.Take(8)
 	if v == nil {
 		return 0
 	}
@@ -397,9 +346,9 @@ func (d *decoder) float() float64 {
 }
 
 func (d *decoder) stringMap() map[string]string {
-	n := d.count()
+	n := d.Count(1)
 	m := make(map[string]string, min(n, 64))
-	for ; n > 0 && !d.bad; n-- {
+	for ; n > 0 && !d.Bad; n-- {
 		k := d.string()
 		m[k] = d.string()
 	}
@@ -408,12 +357,12 @@ func (d *decoder) stringMap() map[string]string {
 
 // typ decodes a type. It returns a type even after an error, so callers need not check for nil.
 func (d *decoder) typ(depth int) *types.Type {
-	t := &types.Type{Kind: types.Kind(d.byte())}
+	t := &types.Type{Kind: types.Kind(d.Byte())}
 	t.Frozen = d.bool()
 	if d.deep = d.deep || depth > d.maxDepth; t.Kind == types.Invalid || t.Kind > types.Empty || d.deep {
-		d.bad = true
+		d.Fail()
 	}
-	if d.bad {
+	if d.Bad {
 		return types.TBlob
 	}
 	switch t.Kind {
@@ -421,17 +370,17 @@ func (d *decoder) typ(depth int) *types.Type {
 		t.Class = d.string()
 		return t
 	case types.Vector:
-		n := d.uvarint()
-		d.bad = d.bad || n == 0 || n > math.MaxInt32
+		n := d.Uvarint()
+		d.Bad = d.Bad || n == 0 || n > math.MaxInt32
 		t.Dim = int(n)
 	case types.UDT:
 		t.Keyspace, t.Name = d.string(), d.string()
 	}
-	n := d.count()
+	n := d.Count(1)
 	if want := elemCount(t.Kind); want >= 0 && n != want {
-		d.bad = true
+		d.Fail()
 	}
-	for i := 0; i < n && !d.bad; i++ {
+	for i := 0; i < n && !d.Bad; i++ {
 		if t.Kind == types.UDT {
 			t.Fields = append(t.Fields, d.string())
 		}
@@ -458,34 +407,35 @@ func elemCount(k types.Kind) int {
 
 func (d *decoder) column(ks, table string) *Column {
 	c := &Column{Keyspace: ks, Table: table, Name: d.string(), ID: d.id()}
-	c.Kind = ColumnKind(d.byte())
+	c.Kind = ColumnKind(d.Byte())
 	c.Position = int(d.int32())
-	c.Type, c.Desc, c.DroppedAt = d.typ(0), d.bool(), d.varint()
-	d.bad = d.bad || c.Kind > Regular || c.ID == 0
+	c.Type, c.Desc, c.DroppedAt = d.typ(0), d.bool(), d.Varint()
+	d.Bad = d.Bad || c.Kind > Regular || c.ID == 0
 	return c
 }
 
 func (d *decoder) dropped(ks, table string) map[string]DroppedColumn {
-	n := d.count()
+	n := d.Count(1)
 	if n == 0 {
 		return nil
 	}
 	m := make(map[string]DroppedColumn, min(n, 64))
-	for ; n > 0 && !d.bad; n-- {
+	for ; n > 0 && !d.Bad; n-- {
 		c := d.column(ks, table)
-		m[c.Name] = DroppedColumn{Column: c, At: d.varint()}
+		m[c.Name] = DroppedColumn{Column: c, At: d.Varint()}
 	}
 	return m
 }
 
 func (d *decoder) table() *Table {
 	t := &Table{Keyspace: d.string(), Name: d.string()}
-	copy(t.ID[:], d.take(16))
+	copy(t.ID[:], d.Take(16))
 	t.Virtual, t.Counter, t.NextColumn = d.bool(), d.bool(), d.id()
 	names, ids := map[string]bool{}, map[ColumnID]*Column{}
-	for n := d.count(); n > 0 && !d.bad; n-- {
+	for n := d.Count(1); n > 0 && !d.Bad; n-- {
 		c := d.column(t.Keyspace, t.Name)
-		if d.bad = d.bad || names[c.Name] || ids[c.ID] != nil || c.ID >= t.NextColumn; d.bad {
+		if d.Bad || names[c.Name] || ids[c.ID] != nil || c.ID >= t.NextColumn {
+			d.Fail()
 			break
 		}
 		names[c.Name], ids[c.ID] = true, c
@@ -493,15 +443,16 @@ func (d *decoder) table() *Table {
 	}
 	t.Dropped, t.Readded = d.dropped(t.Keyspace, t.Name), d.dropped(t.Keyspace, t.Name)
 	d.options(&t.Options)
-	for n := d.count(); n > 0 && !d.bad; n-- {
-		x := &Index{Name: d.string(), Kind: d.string(), Options: d.stringMap(), Column: ids[d.id()], Target: IndexTarget(d.byte()), early: d.early}
-		if d.bad = d.bad || x.Column == nil || x.Target > TargetFull; d.bad {
+	for n := d.Count(1); n > 0 && !d.Bad; n-- {
+		x := &Index{Name: d.string(), Kind: d.string(), Options: d.stringMap(), Column: ids[d.id()], Target: IndexTarget(d.Byte()), early: d.early}
+		if d.Bad || x.Column == nil || x.Target > TargetFull {
+			d.Fail()
 			break
 		}
 		t.Indexes = append(t.Indexes, x)
 	}
-	d.bad = d.bad || len(t.PartitionKey) == 0
-	if !d.bad {
+	d.Bad = d.Bad || len(t.PartitionKey) == 0
+	if !d.Bad {
 		t.Finish()
 	}
 	return t
@@ -512,10 +463,10 @@ func (d *decoder) tableOrView(op byte) *Table {
 	if op != opPutTransactional {
 		return d.withExtras(op)
 	}
-	x := Transactions{TransactionalMode(d.byte()), d.bool(), TransactionalMode(d.byte())}
-	t := d.withExtras(d.byte())
+	x := Transactions{TransactionalMode(d.Byte()), d.bool(), TransactionalMode(d.Byte())}
+	t := d.withExtras(d.Byte())
 	t.Options.Transactions = x
-	d.bad = d.bad || !t.Transactional() || max(x.Mode, x.From) > FullTransactions || !x.Changing && x.From != TransactionsOff ||
+	d.Bad = d.Bad || !t.Transactional() || max(x.Mode, x.From) > FullTransactions || (!x.Changing && x.From != TransactionsOff) ||
 		t.Counter || t.View != nil
 	return t
 }
@@ -524,30 +475,30 @@ func (d *decoder) withExtras(op byte) *Table {
 	if op != opPutExtended {
 		return d.plain(op)
 	}
-	t := d.plain(d.byte())
+	t := d.plain(d.Byte())
 	d.extras(t)
 	return t
 }
 
 func (d *decoder) plain(op byte) *Table {
-	d.bad = d.bad || op != opPutTable && op != opPutView
+	d.Bad = d.Bad || (op != opPutTable && op != opPutView)
 	t := d.table()
 	if op != opPutView {
 		return t
 	}
 	v := &View{}
-	copy(v.Base[:], d.take(16))
+	copy(v.Base[:], d.Take(16))
 	v.BaseName, v.All, v.Strict = d.string(), d.bool(), d.bool()
-	d.bad = d.bad || v.Base == t.ID
-	for n := d.count(); n > 0 && !d.bad; n-- {
+	d.Bad = d.Bad || v.Base == t.ID
+	for n := d.Count(1); n > 0 && !d.Bad; n-- {
 		x := ViewTerm{}
-		for m := d.count(); m > 0 && !d.bad; m-- {
+		for m := d.Count(1); m > 0 && !d.Bad; m-- {
 			x.Columns = append(x.Columns, d.id())
 		}
 		x.Tuple, x.Text = d.bool(), d.string()
-		for m := d.count(); m > 0 && !d.bad; m-- {
-			f := ViewFilter{Column: d.id(), Op: d.byte(), Value: []byte(d.string())}
-			for l := d.count(); l > 0 && !d.bad; l-- {
+		for m := d.Count(1); m > 0 && !d.Bad; m-- {
+			f := ViewFilter{Column: d.id(), Op: d.Byte(), Value: []byte(d.string())}
+			for l := d.Count(1); l > 0 && !d.Bad; l-- {
 				f.Values = append(f.Values, []byte(d.string()))
 			}
 			x.Filters = append(x.Filters, f)
@@ -561,12 +512,12 @@ func (d *decoder) plain(op byte) *Table {
 // tables decodes one or more tables of a keyspace.
 func (d *decoder) tables() []*Table {
 	var all []*Table
-	for n := d.count(); n > 0 && !d.bad; n-- {
-		t := d.tableOrView(d.byte())
+	for n := d.Count(1); n > 0 && !d.Bad; n-- {
+		t := d.tableOrView(d.Byte())
 		all = append(all, t)
-		d.bad = d.bad || t.Keyspace != all[0].Keyspace
+		d.Bad = d.Bad || t.Keyspace != all[0].Keyspace
 	}
-	d.bad = d.bad || len(all) == 0
+	d.Bad = d.Bad || len(all) == 0
 	return all
 }
 
@@ -579,7 +530,7 @@ func (d *decoder) place(t *Table, c *Column) {
 	if c.IsPrimaryKey() {
 		want = len(*list)
 	}
-	d.bad = d.bad || c.Position != want
+	d.Bad = d.Bad || c.Position != want
 	*list = append(*list, c)
 }
 
@@ -588,9 +539,9 @@ func (d *decoder) options(o *Options) {
 	o.Caching, o.CDC = d.stringMap(), d.optBool()
 	o.Compaction, o.Compression = d.stringMap(), d.stringMap()
 	o.Memtable, o.CRCCheckChance = d.string(), d.float()
-	if n := d.count(); n > 0 {
+	if n := d.Count(1); n > 0 {
 		o.Extensions = make(map[string][]byte, min(n, 64))
-		for ; n > 0 && !d.bad; n-- {
+		for ; n > 0 && !d.Bad; n-- {
 			k := d.string()
 			o.Extensions[k] = []byte(d.string())
 		}

@@ -49,7 +49,7 @@ func (d *decoder) note() Note { return Note{d.string(), d.string()} }
 
 // extras decodes the compact layout, notes, masks and constraints of the table t, whose other fields were just decoded.
 func (d *decoder) extras(t *Table) {
-	t.Compact, t.Notes = Compact(d.byte()), map[ColumnID]Note{}
+	t.Compact, t.Notes = Compact(d.Byte()), map[ColumnID]Note{}
 	note := func(id ColumnID) {
 		if n := d.note(); n != (Note{}) {
 			t.Notes[id] = n
@@ -60,22 +60,23 @@ func (d *decoder) extras(t *Table) {
 		if d.bool() {
 			c.Mask = d.mask()
 		}
-		for n := d.count(); n > 0 && !d.bad; n-- {
+		for n := d.Count(1); n > 0 && !d.Bad; n-- {
 			x := Check{Rule(d.string()), d.string(), d.string()}
 			_, known := checkedTypes[x.Rule]
-			c.Checks, d.bad = append(c.Checks, x), d.bad || !known
+			c.Checks, d.Bad = append(c.Checks, x), d.Bad || !known
 		}
 		note(c.ID)
 	}
-	d.bad = d.bad || !t.extended() || !t.fitsCompact()
+	d.Bad = d.Bad || !t.extended() || !t.fitsCompact()
 }
 
 func (d *decoder) mask() *Mask {
 	m := &Mask{Keyspace: d.string(), Name: d.string(), Types: d.types()}
-	copy(m.Secret[:], d.take(uint64(len(m.Secret))))
+	copy(m.Secret[:], d.Take(uint64(len(m.Secret))))
 	for _, t := range m.Types {
 		there, v := d.bool(), []byte(d.string())
-		if d.bad = d.bad || there && t.Validate(v) != nil || !there && len(v) > 0; !there {
+		d.Bad = d.Bad || (there && t.Validate(v) != nil) || (!there && len(v) > 0)
+		if !there {
 			v = nil
 		}
 		m.Values = append(m.Values, v)

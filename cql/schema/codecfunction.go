@@ -30,7 +30,7 @@ func appendFunction(dst []byte, f *Function) []byte {
 }
 
 func (d *decoder) types() (all []*types.Type) {
-	for n := d.count(); n > 0 && !d.bad; n-- {
+	for n := d.Count(1); n > 0 && !d.Bad; n-- {
 		all = append(all, d.typ(0))
 	}
 	return all
@@ -42,7 +42,7 @@ func (d *decoder) function() *Function {
 		f.Aggregate = &Aggregate{StateFunc: d.string(), FinalFunc: d.string(), StateType: d.typ(0)}
 		if d.bool() {
 			f.Aggregate.Initial = []byte(d.string())
-			d.bad = d.bad || f.Aggregate.StateType.Validate(f.Aggregate.Initial) != nil
+			d.Bad = d.Bad || f.Aggregate.StateType.Validate(f.Aggregate.Initial) != nil
 		}
 		return f
 	}

@@ -38,8 +38,7 @@ const (
 	cellPath      = 16
 )
 
-func zigzag(v int64) uint64   { return uint64(v)<<1 ^ uint64(v>>63) }
-func unzigzag(v uint64) int64 { return int64(v>>1) ^ -int64(v&1) }
+func zigzag(v int64) uint64 { return uint64(v)<<1 ^ uint64(v>>63) }
 
 // AppendBody appends the encoding of r without its clustering. Cells and Complex must be sorted.
 func AppendBody(dst []byte, r *Row) []byte {
@@ -263,16 +262,6 @@ func (r *Reader) column() schema.ColumnID {
 		return 0
 	}
 	return schema.ColumnID(v)
-}
-
-// This method reads the number of elements that follow. Each element takes at least "size" bytes.
-func (r *Reader) count(size int) int {
-	n := r.Uvarint()
-	if n > uint64(len(r.B)/size) {
-		r.Fail()
-		return 0
-	}
-	return int(n)
 }
 
 func (r *Reader) deletion(base int64) Deletion {

@@ -5,33 +5,32 @@ import (
 	"math/bits"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/binread"
 )
 
-// Reader decodes fields from the front of B. Errors are sticky: after a malformed field Bad is true, B is empty and all
-// further fields are zero, so a caller can read everything first and check once. Byte fields share B's memory.
-type Reader struct {
-	B   []byte
-	Bad bool
-}
+// Reader is a binread.Reader that also decodes rows and their parts. It does not embed that type, so that a literal can name B.
+type Reader binread.Reader
 
 // Fail marks the input as malformed.
-func (r *Reader) Fail() { r.B, r.Bad = nil, true }
+func (r *Reader) Fail() { (*binread.Reader)(r).Fail() }
 
 // Uvarint reads an unsigned integer.
-func (r *Reader) Uvarint() uint64 {
-	if len(r.B) > 0 && r.B[0] < 0x80 {
-		v := uint64(r.B[0])
-		r.B = r.B[1:]
-		return v
-	}
-	v, n := binary.Uvarint(r.B)
-	if n <= 0 {
-		r.Fail()
-		return 0
-	}
-	r.B = r.B[n:]
-	return v
-}
+func (r *Reader) Uvarint() uint64 { return (*binread.Reader)(r).Uvarint() }
+
+// Varint reads a signed integer.
+func (r *Reader) Varint() int64 { return (*binread.Reader)(r).Varint() }
+
+// Byte reads a byte.
+func (r *Reader) Byte() byte { return (*binread.Reader)(r).Byte() }
+
+// Int64 reads eight bytes, little-endian.
+func (r *Reader) Int64() int64 { return (*binread.Reader)(r).Int64() }
+
+// Bytes reads a length, and then that many bytes. The result is never nil unless the input is malformed.
+func (r *Reader) Bytes() []byte { return (*binread.Reader)(r).Bytes() }
+
+// count reads the number of elements that follow. Each element takes at least "size" bytes.
+func (r *Reader) count(size int) int { return (*binread.Reader)(r).Count(size) }
 
 // Uvarints reads a count and as many unsigned integers.
 func (r *Reader) Uvarints() []uint64 {
@@ -40,45 +39,6 @@ func (r *Reader) Uvarints() []uint64 {
 		out[i] = r.Uvarint()
 	}
 	return out
-}
-
-// Varint reads a signed integer.
-func (r *Reader) Varint() int64 { return unzigzag(r.Uvarint()) }
-
-// Byte reads a byte.
-func (r *Reader) Byte() byte {
-	if len(r.B) == 0 {
-		r.Fail()
-		return 0
-	}
-	v := r.B[0]
-	r.B = r.B[1:]
-	return v
-}
-
-// Int64 reads eight bytes, little-endian.
-func (r *Reader) Int64() int64 {
-	if len(r.B) < 8 {
-		r.Fail()
-		return 0
-	}
-	v := int64(binary.LittleEndian.Uint64(r.B))
-	r.B = r.B[8:]
-	return v
-}
-
-// Bytes reads a length, and then that many bytes. The result is never nil unless the input is malformed.
-func (r *Reader) Bytes() []byte {
-	n := r.Uvarint()
-	if n > uint64(len(r.B)) {
-		r.Fail()
-	}
-	if r.Bad {
-		return nil
-	}
-	v := r.B[:n:n]
-	r.B = r.B[n:]
-	return v
 }
 
 // AppendValues appends the values of a clustering or bound. It first writes their count. Each value is then preceded by its length plus
