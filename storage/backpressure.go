@@ -26,9 +26,8 @@ type backPressure struct {
 
 // brake paces the writes of one table.
 type brake struct {
-	origin time.Time    // when the pacing began
-	rate   atomic.Int64 // bytes of mutations per second
-	turn   atomic.Int64 // earliest time of the next write, in nanoseconds since origin
+	pacer pacer
+	rate  atomic.Int64 // bytes of mutations per second
 }
 
 const (
@@ -52,7 +51,7 @@ func (p *backPressure) set(table schema.UUID, name string, backlog int, throughp
 		p.bg.Log.InfoContext(event.Ends(name), "Writes to a table are no longer slowed for its compaction", slog.String("table", name))
 	} else {
 		if next[table] == nil {
-			next[table] = &brake{origin: time.Now()}
+			next[table] = &brake{pacer: pacer{origin: time.Now()}}
 			p.bg.Log.WarnContext(event.Begins(name, nil), "Compaction is behind, so writes to the table are slowed. If that lasts, raise compaction_throughput or concurrent_compactors",
 				slog.String("table", name), slog.Int("waiting_sstables", backlog))
 		}
@@ -92,14 +91,7 @@ func (p *backPressure) sleep(wait time.Duration, sum *atomic.Int64) {
 
 // take reserves a time slot for a write of the given size, and returns how long the write must wait.
 func (b *brake) take(bytes int) time.Duration {
-	now := int64(time.Since(b.origin))
-	took := int64(float64(bytes) / float64(b.rate.Load()) * float64(time.Second))
-	for {
-		turn := b.turn.Load()
-		if b.turn.CompareAndSwap(turn, min(max(turn, now)+took, now+int64(maxBrake))) {
-			return min(time.Duration(turn-now), maxBrake)
-		}
-	}
+	return b.pacer.reserve(bytes, float64(b.rate.Load()), maxBrake)
 }
 
 // tables returns how many tables are slowed.

@@ -140,7 +140,7 @@ func Open(dir string, opts Options) (*Engine, error) {
 	e := &Engine{opts: opts, dir: dir, bg: background.New(opts.Log), wakeCleaner: make(chan struct{}, 1)}
 	e.root = &folder.Root{FS: opts.FS, Dir: dir, HostID: opts.HostID, Restored: opts.Restored, DiskSwapped: opts.DiskSwapped,
 		OlderStart: opts.OlderStart, Mode: opts.Compatibility, Background: e.bg}
-	e.throttle = writeThrottle{bg: e.bg, origin: time.Now(), space: opts.MemtableSpace, wake: make(chan struct{}, 1)}
+	e.throttle = writeThrottle{bg: e.bg, pacer: pacer{origin: time.Now()}, space: opts.MemtableSpace, wake: make(chan struct{}, 1)}
 	e.hooks.Store(&Hooks{})
 	e.columnIndex.Store(int64(e.opts.ColumnIndexSize))
 	e.opts.Tuning.Watch(tuning.ColumnIndexSize, func(kib int) {
@@ -180,7 +180,7 @@ func (e *Engine) assemble() {
 		},
 	})
 	e.limits = maintenance{opts: o, dir: e.dir, logDir: e.logDir, bg: e.bg, tables: e.tables, log: e.log, cache: e.cache, throttle: &e.throttle,
-		disk: diskGuard{compactions: e.compactions, log: o.Log, brake: brake{origin: time.Now()}}}
+		disk: diskGuard{compactions: e.compactions, log: o.Log, brake: brake{pacer: pacer{origin: time.Now()}}}}
 	e.notices = newNotices(e)
 	e.arrivals = arrivals.New(e.tables, o.Partitioner, e.compactions)
 	e.counterIDs = counterid.Open(counterid.Options{FS: o.FS, Dir: e.dir, LogDir: e.logDir, Partitioner: o.Partitioner, Log: o.Log, Random: o.Random})

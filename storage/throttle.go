@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -19,10 +20,8 @@ type writeThrottle struct {
 	bg       *background.Group
 	space    int64         // Options.MemtableSpace
 	wake     chan struct{} // capacity 1; wakes the maintenance loop
-	origin   time.Time     // the engine's start; times that are measured from it follow the monotonic clock
+	pacer    pacer         // paces the writes at pressure.rate
 	pressure atomic.Pointer[pressure]
-	// The field "turn" is the earliest time at which the next throttled write may proceed, in nanoseconds since origin.
-	turn     atomic.Int64
 	unseen   atomic.Int64 // bytes written since the last check
 	left     atomic.Int64 // free bytes on the disk at the last check, without the reserve
 	backlogs backPressure
@@ -64,18 +63,10 @@ const (
 
 // pace delays a write of the given size, so that all writes together stay below the given rate in bytes per second.
 func (t *writeThrottle) pace(rate float64, bytes int) {
-	now := int64(time.Since(t.origin))
-	took := int64(float64(bytes) / rate * float64(time.Second))
-	for {
-		turn := t.turn.Load()
-		if t.turn.CompareAndSwap(turn, max(turn, now)+took) {
-			if wait := time.Duration(turn - now); wait >= minSleep {
-				select {
-				case <-time.After(min(wait, maxSleep)):
-				case <-t.bg.Done():
-				}
-			}
-			return
+	if wait := t.pacer.reserve(bytes, rate, math.MaxInt64); wait >= minSleep {
+		select {
+		case <-time.After(min(wait, maxSleep)):
+		case <-t.bg.Done():
 		}
 	}
 }
