@@ -256,13 +256,13 @@ func (c *suboptions) unified() {
 	})
 	target := float64(1 << 30)
 	if v, ok := c.m["target_sstable_size"]; ok {
-		n, why := humanBytes(v)
+		n, why := HumanBytes(v)
 		c.fail(refuseIf(why != "", "target_sstable_size %s is not a valid size in bytes: %s", v, why))
 		c.fail(refuseIf(n < 1<<20, "target_sstable_size %s is not acceptable, size must be at least 1.000MiB", v))
 		target = n
 	}
 	if v, ok := c.m["flush_size_override"]; ok {
-		n, why := humanBytes(v)
+		n, why := HumanBytes(v)
 		c.fail(refuseIf(why != "", "flush_size_override %s is not a valid size in bytes: %s", v, why))
 		c.fail(refuseIf(n < 1<<20, "flush_size_override %s is not acceptable, size must be at least 1.000MiB", v))
 	}
@@ -275,7 +275,7 @@ func (c *suboptions) unified() {
 		c.fail("Invalid overlap inclusion method " + v + ". The valid options are [NONE, SINGLE, TRANSITIVE].")
 	}
 	if v, ok := c.m["min_sstable_size"]; ok && !strings.EqualFold(v, "auto") {
-		n, why := humanBytes(v)
+		n, why := HumanBytes(v)
 		c.fail(refuseIf(why != "", "%s is not a valid size in bytes for min_sstable_size", v))
 		c.fail(refuseIf(n >= target*0.7,
 			"Invalid configuration, min_sstable_size (%s) should be less than 70%% of the targetSSTableSize (%s)",
@@ -292,9 +292,9 @@ func (c *suboptions) unified() {
 	}
 }
 
-// humanBytes parses sizes such as "100 MiB". The result "why" is an error message, or "" on success. Source:
+// HumanBytes parses sizes such as "100 MiB". The result "why" is an error message, or "" on success. Source:
 // FBUtilities.parseHumanReadable.
-func humanBytes(s string) (n float64, why string) {
+func HumanBytes(s string) (n float64, why string) {
 	number, ok := strings.CutSuffix(s, "B")
 	if !ok {
 		return 0, s + " does not end in unit B"

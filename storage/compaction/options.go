@@ -229,26 +229,9 @@ func (m values) share(name string, def float64) float64 {
 // This method reads an option that holds a size, such as "100MiB" or "1.5 GB". It returns the default def if the value is "auto". It also
 // returns def for a number without a unit, which is how other strategies give a size in bytes.
 func (m values) bytes(name string, def int64) int64 {
-	v, ok := strings.CutSuffix(strings.ReplaceAll(m[name], " ", ""), "B")
-	if !ok {
+	size, why := schema.HumanBytes(m[name])
+	if why != "" || math.IsNaN(size) {
 		return def
 	}
-	base := 1000.0
-	if s, ok := strings.CutSuffix(v, "i"); ok {
-		v, base = s, 1024
-	}
-	scale := 1.0
-	if v != "" {
-		if i := strings.IndexByte("KMGTPE", strings.ToUpper(v)[len(v)-1]); i >= 0 {
-			for range i + 1 {
-				scale *= base
-			}
-			v = v[:len(v)-1]
-		}
-	}
-	f, ok := schema.ParseDouble(v)
-	if !ok || math.IsNaN(f) {
-		return def
-	}
-	return int64(min(max(f*scale, 0), 1<<62))
+	return int64(min(max(size, 0), 1<<62))
 }
