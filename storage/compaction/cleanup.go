@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -53,7 +54,15 @@ func (m *Manager) CleanupBy(ctx context.Context, table schema.UUID, keep func() 
 		defer m.mu.Unlock()
 		st.cleanups = slices.DeleteFunc(st.cleanups, func(x *cleanup) bool { return x == c })
 	}()
-	inParallel(len(tasks), jobs, func(i int) { m.cleanIfFree(ctx, st, c, tasks[i]) })
+	var running errgroup.Group
+	running.SetLimit(jobs)
+	for _, task := range tasks {
+		running.Go(func() error {
+			m.cleanIfFree(ctx, st, c, task)
+			return nil
+		})
+	}
+	_ = running.Wait() // no task returns an error
 	m.mu.Lock()
 	more := !c.stopped && len(c.left) > 0
 	m.mu.Unlock()
@@ -142,23 +151,4 @@ func keptOf(l Live, ranges []token.Range) (all, none bool) {
 	}
 	share, err := l.Reader.Share(slices.DeleteFunc(token.Union(p, ranges...), func(r token.Range) bool { return !l.Meets(r) }))
 	return err == nil && share == 1, err == nil && share == 0
-}
-
-// inParallel calls f for each number below n, in order, on at most the given number of worker goroutines. It returns when all calls have
-// returned.
-func inParallel(n, workers int, f func(i int)) {
-	next := make(chan int)
-	var wait sync.WaitGroup
-	for range min(workers, n) {
-		wait.Go(func() {
-			for i := range next {
-				f(i)
-			}
-		})
-	}
-	for i := range n {
-		next <- i
-	}
-	close(next)
-	wait.Wait()
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -69,7 +71,15 @@ func (m *Manager) operate(ctx context.Context, table schema.UUID, exclusive bool
 		parallel = m.Concurrent()
 	}
 	errs := make([]error, len(tasks))
-	inParallel(len(tasks), parallel, func(i int) { errs[i] = m.inSlot(ctx, jobs[i], tasks[i]) })
+	var running errgroup.Group
+	running.SetLimit(parallel)
+	for i, task := range tasks {
+		running.Go(func() error {
+			errs[i] = m.inSlot(ctx, jobs[i], task)
+			return nil
+		})
+	}
+	_ = running.Wait() // errs has the errors of all tasks
 	m.Notify(table)
 	return errors.Join(errs...)
 }
