@@ -27,6 +27,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/smallfile"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 const year = 365 * 24 * time.Hour
@@ -554,7 +555,7 @@ func TestBootIn1970(t *testing.T) {
 		s := newSkewed(t, nil, 1, 0)
 		n := s.nodes[0]
 		s.write(n, 0, cql.One)
-		harness.Await(t, "the clock is saved", func() bool { return exists(n.opts.FS, "data/node.clock") })
+		harness.Await(t, "the clock is saved", func() bool { return vfs.Exists(n.opts.FS, "data/node.clock") })
 		for v := byte(2); v < 4; v++ {
 			s.must(n.opts.FS.SyncDir("data"))
 			disk := s.stop(n)

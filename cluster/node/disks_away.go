@@ -33,7 +33,7 @@ func (d *dataDisks) markAway() error {
 // away returns the additional data directories whose disks have failed or are not mounted.
 func (d *dataDisks) away() []string {
 	return sliceutil.Filter(d.opts.Disks.More, func(dir string) bool {
-		return !slices.Contains(d.Dirs(), dir) || !exists(d.plain, smallfile.Format.Path(dir)) || exists(d.plain, path.Join(dir, admin.AwayMark))
+		return !slices.Contains(d.Dirs(), dir) || !vfs.Exists(d.plain, smallfile.Format.Path(dir)) || vfs.Exists(d.plain, path.Join(dir, admin.AwayMark))
 	})
 }
 
@@ -47,5 +47,5 @@ func (d *dataDisks) rememberStandIns() error {
 
 // mounted implements storage.Hooks.Mounted. It ignores the directories that the node has given up.
 func (d *dataDisks) mounted() bool {
-	return sliceutil.All(d.Dirs(), func(dir string) bool { return exists(d.plain, smallfile.Format.Path(dir)) })
+	return sliceutil.All(d.Dirs(), func(dir string) bool { return vfs.Exists(d.plain, smallfile.Format.Path(dir)) })
 }

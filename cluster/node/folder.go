@@ -112,7 +112,7 @@ func (o *Options) inspect(r *nodeRestore) error {
 		}
 	}
 	for _, b := range o.externalFolders() {
-		if r != nil && b.setting == "data_file_directories" && !exists(o.FS, smallfile.Format.Path(b.dir)) {
+		if r != nil && b.setting == "data_file_directories" && !vfs.Exists(o.FS, smallfile.Format.Path(b.dir)) {
 			// This data directory is on a new disk, and holds only files of the snapshot that is being restored.
 			continue
 		}
@@ -269,7 +269,7 @@ func Inspect(ctx context.Context, o Options) error {
 
 // lockAndInspect is inspectFolder under the folder's lock. A folder without the lock's file is not locked, so that it stays unchanged.
 func (n *Node) lockAndInspect(ctx context.Context) (*nodeRestore, error) {
-	if lock := path.Join(n.opts.Dir, LockName); exists(n.opts.FS, lock) { // lock before reading files that another process may be writing
+	if lock := path.Join(n.opts.Dir, LockName); vfs.Exists(n.opts.FS, lock) { // lock before reading files that another process may be writing
 		if err := n.lockFolder(lock); err != nil {
 			return nil, err
 		}

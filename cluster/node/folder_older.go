@@ -40,7 +40,7 @@ func olderStart(fsys vfs.FS, dir string) time.Time {
 // They are then no order to restore the node, which must be stopped for that.
 func hasOverlookedParcels(fsys vfs.FS, dir string, base *schema.Snapshot) bool {
 	written, err := fsys.Stat(path.Join(dir, manifest.Name))
-	if err != nil || !ranOlder(fsys, dir) || exists(fsys, smallfile.RestoreMark.Path(dir)) {
+	if err != nil || !ranOlder(fsys, dir) || vfs.Exists(fsys, smallfile.RestoreMark.Path(dir)) {
 		return false
 	}
 	some := false

@@ -101,11 +101,11 @@ func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 			return nil, unreadable(err)
 		}
 		if x.Epoch >= newest {
-			r.schema, newest, r.anew = b, x.Epoch, !exists(fsys, nodeDir)
+			r.schema, newest, r.anew = b, x.Epoch, !vfs.Exists(fsys, nodeDir)
 			r.logins = x.Logins
 		}
 	}
-	if r.schema == nil && !exists(fsys, smallfile.RestoreMark.Path(r.dir)) {
+	if r.schema == nil && !vfs.Exists(fsys, smallfile.RestoreMark.Path(r.dir)) {
 		return nil, nil
 	}
 	return r, nil
@@ -113,11 +113,6 @@ func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 
 func unreadable(err error) error {
 	return fmt.Errorf("%w. Put the files of the snapshot there again. Nothing was changed", err)
-}
-
-func exists(fsys vfs.FS, name string) bool {
-	_, err := fsys.Stat(name)
-	return err == nil
 }
 
 func (r *nodeRestore) path(name string) string { return path.Join(r.dir, name) }
@@ -148,7 +143,7 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	if r.node == nil && r.schema == nil { // an earlier start has crashed after it had installed the metadata
 		return r.removeParcels()
 	}
-	if r.replaces() && exists(fsys, log) && !exists(fsys, smallfile.RestoreMark.Path(r.dir)) {
+	if r.replaces() && vfs.Exists(fsys, log) && !vfs.Exists(fsys, smallfile.RestoreMark.Path(r.dir)) {
 		if err := errors.Join(remove(fsys, r.path(replacedName)), fsys.Link(log, r.path(replacedName))); err != nil {
 			return err
 		}

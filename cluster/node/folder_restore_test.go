@@ -101,7 +101,7 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 			for i, cut := range cuts {
 				n := open(cut)
 				got, err := n.Tables.Tally(t.Context(), table, 0, row.LastExpiry)
-				if err != nil || got.Rows != 1 || (n.self.ID == host) != withNode || exists(cut, "/d/"+smallfile.RestoreMark.Name) {
+				if err != nil || got.Rows != 1 || (n.self.ID == host) != withNode || vfs.Exists(cut, "/d/"+smallfile.RestoreMark.Name) {
 					t.Errorf("with the node %v, cut %d of %d: %d rows, host id %v, was %v: %v", withNode, i, len(cuts), got.Rows, n.self.ID, host, err)
 				}
 				must(n.Close())

@@ -45,13 +45,15 @@ type StoppedNode struct {
 }
 
 // IsNodeFolder reports whether dir is the data folder of a node.
-func IsNodeFolder(fsys vfs.FS, dir string) bool { return exists(fsys, path.Join(dir, metadataName)) }
+func IsNodeFolder(fsys vfs.FS, dir string) bool {
+	return vfs.Exists(fsys, path.Join(dir, metadataName))
+}
 
 // ReadStoppedNode reads the data folder dir without changing it. The list "others" names the node's directories outside that folder: for
 // its commit log, its hints or more SSTables. The node cannot start until Close.
 func ReadStoppedNode(fsys vfs.FS, dir string, others []string) (*StoppedNode, error) {
 	n := &StoppedNode{oldestHint: map[schema.UUID]time.Time{}}
-	if name := path.Join(dir, LockName); exists(fsys, name) {
+	if name := path.Join(dir, LockName); vfs.Exists(fsys, name) {
 		// Any other error is ignored, because a disk that is mounted read-only cannot be locked.
 		if lock, err := fsys.Lock(name); err == nil {
 			n.lock = lock

@@ -91,7 +91,7 @@ type pair struct {
 }
 
 func (f Folders) open() *pair {
-	p := &pair{Folders: f, place: loadPlace(f.FS, f.Data), linked: linkedLog(f.Data), givenUp: exists(f.FS, path.Join(f.Data, lostName))}
+	p := &pair{Folders: f, place: loadPlace(f.FS, f.Data), linked: linkedLog(f.Data), givenUp: vfs.Exists(f.FS, path.Join(f.Data, lostName))}
 	if f.Log == "" || path.Base(f.Log) == Name && vfs.Same(f.FS, path.Dir(f.Log), f.Data) || p.linked == "" && vfs.Same(f.FS, f.Log, p.inside()) {
 		p.Log = p.inside()
 	}
@@ -169,7 +169,7 @@ func (p *pair) refuseMissing() error {
 func (p *pair) find() string {
 	if p.place.found() {
 		for _, dir := range p.place.value.folders(p.Data) {
-			if exists(p.FS, dir) && p.place.value.has(loadMark(p.FS, dir).value.Start) && p.otherOwner(dir) == "" {
+			if vfs.Exists(p.FS, dir) && p.place.value.has(loadMark(p.FS, dir).value.Start) && p.otherOwner(dir) == "" {
 				return dir
 			}
 		}
@@ -214,7 +214,7 @@ func (p *pair) wasEmptied() bool {
 		return false
 	}
 	// Nothing can hide a log that is within the data folder, so even its folder may be gone. Some tools remove a folder and make it again.
-	return marked || was.Within || was.Parent != 0 && was.Parent == parentOf(p.Log) && exists(p.FS, p.Log)
+	return marked || was.Within || (was.Parent != 0 && was.Parent == parentOf(p.Log) && vfs.Exists(p.FS, p.Log))
 }
 
 func (p *pair) isMarkedOwn(dir string) bool {
@@ -229,7 +229,7 @@ func (p *pair) otherOwner(dir string) string {
 	if !m.found() {
 		home = Home(p.FS, dir)
 	}
-	if home == "" || p.isWithin(dir) || vfs.Same(p.FS, home, p.Data) || !exists(p.FS, path.Join(home, manifest.Name)) {
+	if home == "" || p.isWithin(dir) || vfs.Same(p.FS, home, p.Data) || !vfs.Exists(p.FS, path.Join(home, manifest.Name)) {
 		return ""
 	}
 	if theirs := loadPlace(p.FS, home); theirs.found() && !(theirs.value.has(m.value.Start) && theirs.value.names(p.FS, home, dir)) {
@@ -242,9 +242,4 @@ func (p *pair) otherOwner(dir string) string {
 func wasKilled(fsys vfs.FS, data string) bool {
 	last, _ := manifest.LastRun(fsys, data) // the engine reports the error
 	return last != nil && !last.Flushed
-}
-
-func exists(fsys vfs.FS, name string) bool {
-	_, err := fsys.Stat(name)
-	return err == nil
 }

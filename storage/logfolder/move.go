@@ -67,7 +67,7 @@ func (p *pair) move(from string) error {
 
 // duplicate gives a file a second name, or copies it to another volume. It keeps a segment that an interrupted move has brought.
 func duplicate(fsys vfs.FS, from, to string) error {
-	if commitlog.IsSegment(path.Base(to)) && exists(fsys, to) || fsys.Link(from, to) == nil {
+	if (commitlog.IsSegment(path.Base(to)) && vfs.Exists(fsys, to)) || fsys.Link(from, to) == nil {
 		return nil
 	}
 	unfinished := path.Join(path.Dir(to), vfs.RewriteName)

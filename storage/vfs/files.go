@@ -84,3 +84,9 @@ func OpenReader(fsys FS, name string) (io.ReadCloser, error) {
 		io.Closer
 	}{io.NewSectionReader(f, 0, math.MaxInt64), f}, nil
 }
+
+// Exists reports whether a file or folder exists and can be examined.
+func Exists(fsys FS, name string) bool {
+	_, err := fsys.Stat(name)
+	return err == nil
+}

@@ -83,7 +83,7 @@ func Strangers(more []string) (list []string) {
 	for _, volume := range mountPaths {
 		for _, inside := range insides {
 			dir := path.Join(volume, inside)
-			if exists(dir) && !slices.ContainsFunc(known, func(other string) bool { return vfs.Contains(vfs.OS{}, dir, other) }) {
+			if vfs.Exists(vfs.OS{}, dir) && !slices.ContainsFunc(known, func(other string) bool { return vfs.Contains(vfs.OS{}, dir, other) }) {
 				list = append(list, dir)
 			}
 		}
@@ -204,7 +204,7 @@ func mayRun(dir string) bool {
 func refuseClosed(own string, closed ...string) error {
 	all := slices.Clone(closed)
 	for _, dir := range closed {
-		if log := path.Join(path.Dir(dir), logName); path.Base(dir) == "data" && exists(log) {
+		if log := path.Join(path.Dir(dir), logName); path.Base(dir) == "data" && vfs.Exists(vfs.OS{}, log) {
 			all = append(all, log)
 		}
 	}
@@ -230,7 +230,7 @@ func closedAbove(dir string) (closed string) {
 
 // isNode reports whether a node has stored something in dir. A folder that has lost its metadata log counts too.
 func isNode(dir string) bool {
-	return (node.IsNodeFolder(vfs.OS{}, dir) || exists(path.Join(dir, "manifest.journal"))) && !isVacant(dir)
+	return (node.IsNodeFolder(vfs.OS{}, dir) || vfs.Exists(vfs.OS{}, path.Join(dir, "manifest.journal"))) && !isVacant(dir)
 }
 
 // IsUsed reports whether a start would find something in dir, be it a node or a stranger's files. A folder that cannot be read is neither
@@ -243,9 +243,4 @@ func IsUsed(dir string) bool {
 func isVacant(dir string) bool {
 	vacant, err := node.Vacant(vfs.OS{}, dir)
 	return vacant && err == nil
-}
-
-func exists(name string) bool {
-	_, err := os.Stat(name)
-	return err == nil
 }

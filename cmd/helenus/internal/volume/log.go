@@ -48,7 +48,7 @@ func ChosenLog(dir string) string {
 	if !slices.Contains(usual, dir) || !readMounts()[log] && (noLink != nil || linksInside(log)) || !mayWrite(log) {
 		return ""
 	}
-	if isVacant(log) || exists(smallfile.LogMark.Path(log)) || slices.Contains(logfolder.Linkers(log), dir) {
+	if isVacant(log) || vfs.Exists(vfs.OS{}, smallfile.LogMark.Path(log)) || slices.Contains(logfolder.Linkers(log), dir) {
 		return log
 	}
 	return ""
@@ -58,7 +58,7 @@ func ChosenLog(dir string) string {
 func LinkedLogs(folders []string) (logs []string) {
 	for _, dir := range folders {
 		dir = path.Clean(dir)
-		if log := beside(dir, logName); slices.Contains(logfolder.Linkers(log), dir) && exists(log) {
+		if log := beside(dir, logName); slices.Contains(logfolder.Linkers(log), dir) && vfs.Exists(vfs.OS{}, log) {
 			logs = append(logs, log)
 		}
 	}
