@@ -229,7 +229,6 @@ var allowedImports = map[string]string{
 		"cmd/helenus/internal/bulk/clause cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile " +
 		"cmd/helenus/internal/bulk/valuetext cmd/helenus/internal/cqlsh cmd/helenus/internal/firststart cmd/helenus/internal/image " +
 		"cmd/helenus/internal/kafka cmd/helenus/internal/management cmd/helenus/internal/orphans cmd/helenus/internal/schemaconvert " +
-		"cmd/helenus/internal/startpages " +
 		"cmd/helenus/internal/testserver cmd/helenus/internal/volume cmd/helenus/loader cmd/helenus/nodetool cql cql/audit cql/auth cql/bench " +
 		"cql/certs cql/client cql/client/remote cql/client/script cql/schema cql/token cql/wire internal/progressbar internal/testutil/faults " +
 		"internal/textfile storage storage/crypt storage/disks storage/format storage/manifest storage/offline storage/request " +
@@ -264,7 +263,6 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/management":    "cluster/admin cluster/admin/report cluster/metadata cluster/ring cql cql/certs storage/vfs",
 	"cmd/helenus/internal/orphans":       "",
 	"cmd/helenus/internal/schemaconvert": "cql/client/script cql/portable cql/schema cql/token parser planner",
-	"cmd/helenus/internal/startpages":    "",
 	"cmd/helenus/internal/testserver": "cluster/instance cluster/instance/config cluster/instance/localring cluster/instance/testdb " +
 		"cluster/instance/testdb/cqlfiles cmd/helenus/internal/cqlsh cql cql/intercept storage/vfs",
 	"cmd/helenus/internal/volume": "cluster/instance/config cluster/migration/foreign cluster/node storage/logfolder " +

@@ -19,7 +19,6 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/firststart"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/kafka"
-	"github.com/helenusdb/helenus/cmd/helenus/internal/startpages"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/volume"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -138,9 +137,6 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	}
 	if err := notifyReady(); err != nil {
 		log.Warn("The supervisor could not be told that the node is ready", slog.String("error", err.Error()))
-	}
-	if !f.Memory { // a database for tests lives briefly, and its first requests should not wait for pages
-		startpages.Release()
 	}
 	if <-running.Done(); ctx.Err() == nil {
 		return context.Cause(running)

@@ -1,6 +1,0 @@
-//go:build !linux
-
-package startpages
-
-// Release does nothing on this system.
-func Release() {}
