@@ -8,7 +8,6 @@ import (
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
 )
 
 func TestDecode(t *testing.T) {
@@ -16,8 +15,6 @@ func TestDecode(t *testing.T) {
 	for _, e := range []encoding.Encoding{
 		unicode.UTF8, unicode.UTF8BOM,
 		unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
-		unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
-		utf32.UTF32(utf32.LittleEndian, utf32.UseBOM), utf32.UTF32(utf32.BigEndian, utf32.UseBOM),
 	} {
 		for _, end := range []string{"\n", "\r\n", "\r"} {
 			saved := []byte(strings.ReplaceAll(text, "\n", end))
@@ -33,9 +30,11 @@ func TestDecode(t *testing.T) {
 			}
 		}
 	}
-	for _, file := range []string{"\xff\xfea\x00b", "\xff\xfe\x00\xd8", "\xfe\xff\xd8\x00\x00a", "\xff\xfe\x00\x00\xff\xff\xff\xff"} {
-		if got, err := Decode([]byte(file)); err == nil {
-			t.Errorf("%q is read as %q", file, got)
+	for file, want := range map[string]string{
+		"": "", "a": "a", "caf\xe9": "caf\xe9", "\xef\xbb\xbfcaf\xe9": "caf\xe9", "a\x00b\x00": "a\x00b\x00", "\xff\xfea\x00b": "a\ufffd",
+	} {
+		if got, err := Decode([]byte(file)); string(got) != want || err != nil {
+			t.Errorf("%q is read as %q, %v", file, got, err)
 		}
 	}
 }

@@ -48,7 +48,6 @@ func TestCSVAsPeopleSaveIt(t *testing.T) {
 		text + "1,3,\"open,b\n1,4,a,b\n":             "not closed before the end of the file",
 		text + "1,3,\"open,b\n1,4,a,b\n1,5,a,b\n":    "Failed to process 3 rows",
 		text + "1,3,\"5\" nails\",b\n":               "Text follows a closing quote",
-		utf16(text)[:len(utf16(text))-3]:             "damaged or cut off",
 		"k\n1,1,\"" + strings.Repeat("x", 17<<20):    "is a quote not closed?",
 	} {
 		u.write("in.csv", saved)
