@@ -5,11 +5,11 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
+	"github.com/helenusdb/helenus/internal/noeffect"
 )
 
 // sstableTool translates the command line of one of Cassandra's tools into that of a verb of `helenus sstable`.
@@ -17,8 +17,6 @@ type sstableTool struct {
 	verb string
 	// renamed maps Cassandra's flags to the verb's, where they differ.
 	renamed map[string]string
-	// idle lists the flags that have no effect, and idleValued lists those of them that take a value.
-	idle, idleValued string
 	// ofNode says that the tool finds a table by its name, in the folder of the container's node.
 	ofNode bool
 }
@@ -27,19 +25,17 @@ type sstableTool struct {
 var sstableTools = map[string]sstableTool{
 	"sstableloader": {
 		verb: "load", renamed: map[string]string{"-pw": "--password", "-tb": "--target-table", "-cph": "--connections", "--connections-per-host": "--connections"},
-		idle:       "-v --verbose --no-progress --debug",
-		idleValued: "-f --conf-path -t --throttle --throttle-mib -idct --inter-dc-throttle --inter-dc-throttle-mib -sp --storage-port -ssp --ssl-storage-port",
 	},
 	"sstabledump": {verb: "dump"},
 	"sstablemetadata": {
-		verb: "meta", renamed: map[string]string{"--gc_grace_seconds": "-g", "--timestamp_unit": "-t"}, idle: "-c --colors -u --unicode -s --scan",
+		verb: "meta", renamed: map[string]string{"--gc_grace_seconds": "-g", "--timestamp_unit": "-t"},
 	},
 	"sstablepartitions":      {verb: "partitions"},
-	"sstablesplit":           {verb: "split", idle: "--debug"},
+	"sstablesplit":           {verb: "split"},
 	"sstablerepairedset":     {verb: "repairedset"},
-	"sstableverify":          {verb: "verify", idle: "-e --extended -f --force -v --verbose --debug", ofNode: true},
-	"sstablescrub":           {verb: "scrub", idle: "-n --no-validate -m --manifest-check -v --verbose --debug", ofNode: true},
-	"sstableutil":            {verb: "util", idle: "-v --verbose -d --debug", ofNode: true},
+	"sstableverify":          {verb: "verify", ofNode: true},
+	"sstablescrub":           {verb: "scrub", ofNode: true},
+	"sstableutil":            {verb: "util", ofNode: true},
 	"sstablelevelreset":      {verb: "levelreset", ofNode: true},
 	"sstableexpiredblockers": {verb: "expiredblockers", ofNode: true},
 }
@@ -49,9 +45,10 @@ func (t sstableTool) run(name string, args []string) int {
 	var line []string
 	for i := 0; i < len(args); i++ {
 		flag, _, joined := strings.Cut(args[i], "=")
-		switch valued := slices.Contains(strings.Fields(t.idleValued), flag); {
-		case valued || slices.Contains(strings.Fields(t.idle), flag):
-			fmt.Fprintf(os.Stderr, "%s: %s has no effect in Helenus\n", name, flag)
+		idle, valued := noeffect.FindFlag(name, flag)
+		switch {
+		case idle != nil:
+			fmt.Fprintf(os.Stderr, "%s: %s %s\n", name, flag, idle.Help())
 			if valued && !joined {
 				i++
 			}

@@ -4,17 +4,24 @@
 // The settings of cassandra.yaml that Helenus does not declare at all are listed in cluster/instance/config/ignored.txt.
 package noeffect
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Item is something that has no effect, always or in some cases.
 type Item struct {
-	// Name is the name of an option of CQL, or a command with its flag or argument, such as "nodetool import -c".
+	// Name is the name of an option of CQL, or a command with its flag or argument, such as "nodetool import -c". For FindFlag, it may
+	// list several flags with commas, and end with a word in capitals if they take a value.
 	Name string
 	// When narrows the item to some cases, such as "above 9". It is empty if the item never has an effect.
 	When string
 	// Why says what Helenus does instead.
 	Why string
 }
+
+// sameOutput is the reason of the flags that choose a kind of output.
+const sameOutput = "the tool has only one kind of output"
 
 // All lists the items in the order of the manual.
 var All = []Item{
@@ -50,6 +57,21 @@ var All = []Item{
 	{"cqlsh --encoding", "", "the output is always UTF-8"},
 	{"nc -4", "", "the container image's nc -z tries both versions of IP"},
 	{"nc -n", "", "the container image's nc -z also accepts names"},
+
+	{"sstableloader -f, --conf-path FILE", "", "the rows are written as CQL, which needs no settings of a node"},
+	{"sstableloader -sp, --storage-port, -ssp, --ssl-storage-port PORT", "", "the rows go to the port for clients"},
+	{"sstableloader -t, --throttle, --throttle-mib, -idct, --inter-dc-throttle, --inter-dc-throttle-mib RATE", "", "nothing is streamed, and --rate limits the load"},
+	{"sstableloader -v, --verbose, --no-progress, --debug", "", sameOutput},
+	{"sstablemetadata -c, --colors, -u, --unicode", "", sameOutput},
+	{"sstablemetadata -s, --scan", "", "sstablepartitions finds the largest partitions"},
+	{"sstablescrub -m, --manifest-check", "", "there is no separate check of the levels"},
+	{"sstablescrub -n, --no-validate", "", "a scrub keeps values that do not fit their types"},
+	{"sstablescrub -v, --verbose, --debug", "", sameOutput},
+	{"sstablesplit --debug", "", sameOutput},
+	{"sstableutil -v, --verbose, -d, --debug", "", sameOutput},
+	{"sstableverify -e, --extended", "", "every byte is always checked"},
+	{"sstableverify -f, --force", "", "the tool only reads, so it needs no confirmation"},
+	{"sstableverify -v, --verbose, --debug", "", sameOutput},
 }
 
 // Find returns the item with the given name, or nil.
@@ -58,6 +80,17 @@ func Find(name string) *Item {
 		return &All[i]
 	}
 	return nil
+}
+
+// FindFlag returns the item that lists a flag of a program without subcommands, or nil. It also reports whether the flag takes a value.
+func FindFlag(program, flag string) (item *Item, takesValue bool) {
+	for i, x := range All {
+		words := strings.Fields(strings.ReplaceAll(x.Name, ",", ""))
+		if words[0] == program && strings.HasPrefix(flag, "-") && slices.Contains(words, flag) {
+			return &All[i], !strings.HasPrefix(words[len(words)-1], "-")
+		}
+	}
+	return nil, false
 }
 
 // Help returns the item's description without its name, for the help of a command.

@@ -217,6 +217,21 @@ func (s *source) programFlags() (all []declared) {
 	return all
 }
 
+func TestFindFlag(t *testing.T) {
+	for _, c := range []struct {
+		program, flag      string
+		listed, takesValue bool
+	}{
+		{"sstableloader", "-t", true, true}, {"sstableloader", "--inter-dc-throttle-mib", true, true}, {"sstableloader", "--debug", true, false},
+		{"sstableloader", "RATE", false, false}, {"sstableloader", "-d", false, false}, {"sstableutil", "-d", true, false},
+		{"sstableverify", "-f", true, false}, {"sstablemetadata", "-t", false, false},
+	} {
+		if item, takesValue := FindFlag(c.program, c.flag); (item != nil) != c.listed || takesValue != c.takesValue {
+			t.Errorf("%s %s is the item %v, and takes a value: %v", c.program, c.flag, item, takesValue)
+		}
+	}
+}
+
 var rewrite = flag.Bool("rewrite", false, "write the table of the manual")
 
 // TestPage compares the table in the manual with the list.
