@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/startcmd"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -23,10 +24,10 @@ func inProcess(tb testing.TB, memory bool) string {
 	cfg := config.Default()
 	cfg.NativePort = 0
 	cfg.DataDir = filepath.Join(tb.TempDir(), "data")
-	f := &startFlags{Options: instance.Options{Memory: memory}, readyFile: filepath.Join(tb.TempDir(), "ready")}
+	f := &startcmd.Flags{Options: instance.Options{Memory: memory}, ReadyFile: filepath.Join(tb.TempDir(), "ready")}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
-	go func() { done <- serve(ctx, cfg, f, slog.New(slog.DiscardHandler)) }()
+	go func() { done <- startcmd.Serve(ctx, cfg, f, slog.New(slog.DiscardHandler)) }()
 	tb.Cleanup(func() {
 		cancel()
 		if err := <-done; err != nil {
@@ -34,7 +35,7 @@ func inProcess(tb testing.TB, memory bool) string {
 		}
 	})
 	var address string
-	harness.AwaitSuccess(tb, func() error { return readAddress(f.readyFile, &address) })
+	harness.AwaitSuccess(tb, func() error { return readAddress(f.ReadyFile, &address) })
 	return address
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -108,7 +109,7 @@ func TestStrangersFolders(t *testing.T) {
 				if name != "SEEDS" {
 					dir = filepath.Join(root, dir)
 				}
-				cmd.Env = append(cmd.Env, envPrefix+name+"="+dir)
+				cmd.Env = append(cmd.Env, cli.EnvPrefix+name+"="+dir)
 			}
 			out, err := cmd.CombinedOutput()
 			if err == nil || args[0] == "start" && (!strings.Contains(string(out), v.want) || v.data != "." && !strings.Contains(string(out), leftAlone)) {

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 )
 
 // verbGroups are the headings of --help, with their verbs in order.
@@ -85,5 +87,5 @@ func knownVerb(cmd *cobra.Command, args []string) error {
 	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 		text += "; did you mean " + strings.Join(near, " or ") + "?"
 	}
-	return usageError{errors.New(text), cmd}
+	return cli.Usage(cmd, errors.New(text))
 }

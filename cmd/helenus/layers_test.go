@@ -223,22 +223,23 @@ var allowedImports = map[string]string{
 		"cluster/topology/stream cql/schema cql/token storage storage/request storage/snapshot storage/vfs",
 	"cluster/topology/stream": "cql/schema cql/token storage storage/sstable storage/transfer",
 
-	"cmd/helenus": "cluster/admin cluster/instance cluster/instance/config cluster/instance/insight cluster/instance/keysource " +
-		"cluster/instance/localring cluster/instance/logqueue cluster/instance/outside cluster/instance/protections cluster/metadata cluster/migration " +
-		"cluster/migration/foreign cluster/node cmd/helenus/backup cmd/helenus/backup/objectstore cmd/helenus/fql cmd/helenus/internal/bulk " +
-		"cmd/helenus/internal/bulk/clause cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile " +
-		"cmd/helenus/internal/bulk/valuetext cmd/helenus/internal/cqlsh cmd/helenus/internal/firststart cmd/helenus/internal/image " +
-		"cmd/helenus/internal/kafka cmd/helenus/internal/management cmd/helenus/internal/orphans cmd/helenus/internal/schemaconvert " +
-		"cmd/helenus/internal/testserver cmd/helenus/internal/volume cmd/helenus/loader cmd/helenus/nodetool cql cql/audit cql/auth cql/bench " +
-		"cql/certs cql/client cql/client/remote cql/client/script cql/schema cql/token cql/wire internal/progressbar internal/testutil/faults " +
-		"internal/textfile storage storage/crypt storage/disks storage/format storage/manifest storage/offline storage/request " +
-		"storage/sstable storage/vfs",
+	"cmd/helenus": "cluster/instance cluster/instance/outside cmd/helenus/internal/backupcmd cmd/helenus/internal/benchcmd " +
+		"cmd/helenus/internal/bulkcmd cmd/helenus/internal/ccmhomecmd cmd/helenus/internal/cli cmd/helenus/internal/clientmemory " +
+		"cmd/helenus/internal/cqlshcmd cmd/helenus/internal/decryptcmd cmd/helenus/internal/democmd cmd/helenus/internal/diagnosecmd " +
+		"cmd/helenus/internal/feedcmd cmd/helenus/internal/fqlcmd cmd/helenus/internal/hashcmd cmd/helenus/internal/importcmd " +
+		"cmd/helenus/internal/keyflags cmd/helenus/internal/keygencmd cmd/helenus/internal/metadatacmd cmd/helenus/internal/migratecmd " +
+		"cmd/helenus/internal/nodetoolcmd cmd/helenus/internal/orphans cmd/helenus/internal/probe cmd/helenus/internal/schemacmd " +
+		"cmd/helenus/internal/settingscmd cmd/helenus/internal/shrinkcmd cmd/helenus/internal/sstablecmd cmd/helenus/internal/startcmd " +
+		"cmd/helenus/internal/testservercmd cmd/helenus/internal/tokenscmd cql storage/format",
 	"cmd/helenus/backup": "cluster/admin cluster/admin/system cluster/migration/foreign cluster/ring cmd/helenus/backup/objectstore " +
 		"cmd/helenus/nodetool cql cql/auth cql/schema cql/token cql/types internal/progressbar storage/crypt storage/folder storage/merge storage/row " +
 		"storage/sstable storage/vfs",
 	"cmd/helenus/backup/objectstore": "cmd/helenus/internal/awskeys storage/vfs",
 	"cmd/helenus/fql":                "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/awskeys":   "",
+	"cmd/helenus/internal/backupcmd": "cluster/instance/keysource cluster/migration/foreign cmd/helenus/backup cmd/helenus/backup/objectstore " +
+		"cmd/helenus/internal/cli cmd/helenus/internal/connect internal/progressbar",
+	"cmd/helenus/internal/benchcmd": "cmd/helenus/internal/cli cql cql/bench",
 	"cmd/helenus/internal/bulk": "cmd/helenus/internal/bulk/clause cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile " +
 		"cmd/helenus/internal/bulk/tableio cmd/helenus/internal/bulk/tablewatch cmd/helenus/internal/bulk/valuetext cql cql/client " +
 		"cql/client/remote cql/client/script cql/schema cql/types cql/wire internal/progressbar storage/vfs",
@@ -250,21 +251,60 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/bulk/tableio":    "cql cql/client cql/client/remote cql/wire",
 	"cmd/helenus/internal/bulk/tablewatch": "cmd/helenus/internal/bulk/tableio cql/client/remote cql/types cql/wire",
 	"cmd/helenus/internal/bulk/valuetext":  "cql/client/display cql/types",
+	"cmd/helenus/internal/bulkcmd": "cmd/helenus/internal/bulk cmd/helenus/internal/bulk/clause cmd/helenus/internal/bulk/csvtext " +
+		"cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile cmd/helenus/internal/bulk/valuetext cmd/helenus/internal/cli " +
+		"cmd/helenus/internal/clientmemory cmd/helenus/internal/connect cql/client/script internal/progressbar",
+	"cmd/helenus/internal/ccmhomecmd":   "cql",
+	"cmd/helenus/internal/cli":          "cluster/instance/config cql storage/vfs",
+	"cmd/helenus/internal/clientmemory": "",
+	"cmd/helenus/internal/connect":      "cmd/helenus/backup cmd/helenus/internal/cli cmd/helenus/nodetool cql cql/certs cql/client cql/client/remote",
 	"cmd/helenus/internal/cqlsh": "cmd/helenus/internal/cqlsh/csvcopy cql cql/certs cql/client cql/client/display cql/client/remote " +
 		"cql/client/script cql/portable cql/types cql/wire internal/textfile parser parser/complete",
 	"cmd/helenus/internal/cqlsh/csvcopy": "cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/tableio " +
 		"cmd/helenus/internal/bulk/valuetext cql cql/client/display cql/client/remote cql/client/script cql/types cql/wire",
+	"cmd/helenus/internal/cqlshcmd":   "cmd/helenus/internal/cli cmd/helenus/internal/cqlsh",
+	"cmd/helenus/internal/decryptcmd": "cmd/helenus/internal/cli cmd/helenus/internal/keyflags storage/vfs",
+	"cmd/helenus/internal/democmd": "cluster/admin cluster/instance cluster/instance/config cluster/instance/localring cmd/helenus/internal/cli " +
+		"cmd/helenus/internal/cqlsh cmd/helenus/internal/image cmd/helenus/internal/startcmd cql cql/client cql/wire storage/vfs",
+	"cmd/helenus/internal/diagnosecmd": "cluster/admin cluster/instance/insight cmd/helenus/backup cmd/helenus/internal/cli " +
+		"cmd/helenus/internal/connect cmd/helenus/internal/keyflags cmd/helenus/nodetool storage/crypt storage/vfs",
+	"cmd/helenus/internal/feedcmd": "cluster/admin cmd/helenus/backup cmd/helenus/internal/cli cmd/helenus/internal/connect cmd/helenus/nodetool",
 	"cmd/helenus/internal/firststart": "cluster/instance cluster/instance/secret cluster/metadata cluster/node cmd/helenus/internal/cqlsh " +
 		"cql internal/textfile storage/vfs",
+	"cmd/helenus/internal/fqlcmd":  "cmd/helenus/fql cmd/helenus/internal/cli cmd/helenus/internal/connect cmd/helenus/internal/keyflags",
+	"cmd/helenus/internal/hashcmd": "cmd/helenus/internal/cli cql/auth",
 	"cmd/helenus/internal/image": "cluster/instance cluster/instance/config cluster/instance/protections cluster/node " +
 		"cmd/helenus/internal/firststart cmd/helenus/internal/volume storage/vfs",
+	"cmd/helenus/internal/importcmd": "cluster/instance cluster/instance/config cluster/migration cluster/migration/foreign cluster/node " +
+		"cmd/helenus/internal/cli cmd/helenus/internal/startcmd cql/schema internal/progressbar storage/vfs",
 	"cmd/helenus/internal/kafka": "cluster/feed cluster/feed/envelope cluster/instance/sinks cluster/metadata cmd/helenus/internal/awskeys " +
 		"cql/token",
-	"cmd/helenus/internal/management":    "cluster/admin cluster/admin/report cluster/metadata cluster/ring cql cql/certs storage/vfs",
+	"cmd/helenus/internal/keyflags":    "cluster/instance/config cluster/instance/keysource cql/audit storage/crypt storage/vfs",
+	"cmd/helenus/internal/keygencmd":   "storage/crypt storage/vfs",
+	"cmd/helenus/internal/management":  "cluster/admin cluster/admin/report cluster/metadata cluster/ring cql cql/certs storage/vfs",
+	"cmd/helenus/internal/metadatacmd": "cluster/metadata cluster/node cmd/helenus/internal/cli cmd/helenus/internal/keyflags cql/schema",
+	"cmd/helenus/internal/migratecmd": "cluster/admin cluster/migration cluster/migration/foreign cmd/helenus/backup cmd/helenus/internal/cli " +
+		"cmd/helenus/internal/connect cmd/helenus/internal/importcmd cmd/helenus/nodetool cql/certs internal/progressbar storage/vfs",
+	"cmd/helenus/internal/nodetoolcmd":   "cmd/helenus/internal/cli cmd/helenus/internal/image cmd/helenus/nodetool",
 	"cmd/helenus/internal/orphans":       "",
+	"cmd/helenus/internal/probe":         "cmd/helenus/internal/cli cql/certs",
+	"cmd/helenus/internal/schemacmd":     "cmd/helenus/internal/cli cmd/helenus/internal/schemaconvert internal/textfile",
 	"cmd/helenus/internal/schemaconvert": "cql/client/script cql/portable cql/schema cql/token parser planner",
+	"cmd/helenus/internal/settingscmd":   "cluster/instance/config cmd/helenus/internal/startcmd",
+	"cmd/helenus/internal/shrinkcmd": "cluster/admin cluster/metadata cmd/helenus/internal/cli cmd/helenus/nodetool cql/schema " +
+		"internal/progressbar",
+	"cmd/helenus/internal/sstablecmd": "cluster/instance cluster/instance/config cluster/node cmd/helenus/internal/cli " +
+		"cmd/helenus/internal/connect cmd/helenus/internal/image cmd/helenus/internal/keyflags cmd/helenus/internal/startcmd cmd/helenus/loader " +
+		"cmd/helenus/nodetool cql cql/schema internal/progressbar storage/crypt storage/disks storage/format storage/manifest storage/offline " +
+		"storage/request storage/sstable storage/vfs",
+	"cmd/helenus/internal/startcmd": "cluster/admin cluster/instance cluster/instance/config cluster/instance/logqueue " +
+		"cluster/instance/protections cluster/metadata cmd/helenus/internal/cli cmd/helenus/internal/firststart cmd/helenus/internal/image " +
+		"cmd/helenus/internal/kafka cmd/helenus/internal/management cmd/helenus/internal/probe cmd/helenus/internal/volume cql " +
+		"internal/testutil/faults storage storage/vfs",
 	"cmd/helenus/internal/testserver": "cluster/instance cluster/instance/config cluster/instance/localring cluster/instance/testdb " +
 		"cluster/instance/testdb/cqlfiles cmd/helenus/internal/cqlsh cql cql/intercept storage/vfs",
+	"cmd/helenus/internal/testservercmd": "cmd/helenus/internal/testserver",
+	"cmd/helenus/internal/tokenscmd":     "cmd/helenus/internal/cli cql/token",
 	"cmd/helenus/internal/volume": "cluster/instance/config cluster/migration/foreign cluster/node storage/logfolder " +
 		"storage/manifest storage/smallfile storage/vfs",
 	"cmd/helenus/loader": "cluster/node cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row " +

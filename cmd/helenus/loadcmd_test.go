@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -114,7 +115,7 @@ func TestLoadOfDifferingCounterIsPartial(t *testing.T) {
 	to.query(create)
 	to.query("UPDATE ks.c SET n = n + 5 WHERE k = 1")
 	args := []string{"sstable", "load", "--nodes", to.addr, "--only", "ks.c", from.data}
-	if code := run(args); code != exitPartial {
+	if code := run(args); code != cli.ExitPartial {
 		t.Errorf("the exit code is %d", code)
 	}
 	succeed(t, append(args, "--force")...)

@@ -12,16 +12,34 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/outside"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/backupcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/benchcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulkcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/ccmhomecmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/clientmemory"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cqlshcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/decryptcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/democmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/diagnosecmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/feedcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/fqlcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/hashcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/importcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/keyflags"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/keygencmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/metadatacmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/migratecmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/nodetoolcmd"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/orphans"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/schemacmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/settingscmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/shrinkcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/sstablecmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/startcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/testservercmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/tokenscmd"
 	"github.com/helenusdb/helenus/internal/cgroup"
-)
-
-// The program exits with exitUsage if it cannot understand its command line, and with exitConfig if it refuses its configuration. A
-// supervisor should not repeat those. It should repeat after exitLate, which says that something which the settings name is not there now.
-const (
-	exitUsage  = 2
-	exitLate   = 75
-	exitConfig = 78
 )
 
 func main() {
@@ -37,54 +55,56 @@ func run(args []string) int {
 		SilenceUsage:  true,
 		Version:       version,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return usageError{fmt.Errorf("a verb is missing"), cmd}
+			return cli.Usage(cmd, fmt.Errorf("a verb is missing"))
 		},
 	}
 	root.CompletionOptions.HiddenDefaultCmd = true
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageError{flagError(cmd, err), cmd} })
-	root.AddCommand(startCommand(), cassandraCommand(), testServerCommand())
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return cli.Usage(cmd, cli.FlagError(cmd, err)) })
+	root.AddCommand(startcmd.Command(version), startcmd.CassandraCommand(version), testservercmd.Command(version))
 	startsNode := len(args) > 0 && (args[0] == "start" || args[0] == "cassandra" || args[0] == "test-server")
 	if !startsNode { // setting up the flags of the other verbs would delay a node's start by a millisecond
-		root.AddCommand(demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
-		root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
-		root.AddCommand(keygenCommand(), decryptCommand(), feedCommand(), diagnoseCommand(), schemaCommand(), unloadCommand(), bulkLoadCommand())
-		root.AddCommand(updateCommand(), deleteCommand(), copyCommand(), diffCommand(), revertCommand())
+		root.AddCommand(
+			democmd.Command(version), ccmhomecmd.Command(),
+			cqlshcmd.Command(), nodetoolcmd.Command(), backupcmd.Command(), backupcmd.RestoreCommand(),
+			feedcmd.Command(), benchcmd.Command(), shrinkcmd.Command(), diagnosecmd.Command(version),
+			bulkcmd.UnloadCommand(), bulkcmd.LoadCommand(), bulkcmd.UpdateCommand(), bulkcmd.DeleteCommand(),
+			bulkcmd.CopyCommand(), bulkcmd.DiffCommand(), bulkcmd.RevertCommand(),
+			importcmd.Command(), migratecmd.Command(), schemacmd.Command(),
+			sstablecmd.Command(), fqlcmd.Command(), metadatacmd.Command(), tokenscmd.Command(),
+			hashcmd.Command(), keygencmd.Command(), decryptcmd.Command(),
+			settingscmd.Command(), versionCommand(),
+		)
 	}
 	arrange(root)
 	if len(args) > 0 {
-		defer boundClient(args[0], cgroup.MemoryLimit())()
+		defer clientmemory.Bound(args[0], cgroup.MemoryLimit())()
 	}
 	if asksForVersion(root, args) {
 		return printVersionLine()
 	}
-	root.SetArgs(folderNamedAsStep(longPassword(args)))
+	root.SetArgs(migratecmd.FolderNamedAsStep(backupcmd.LongPassword(args)))
 	cmd, err := root.ExecuteC()
-	if err = withKeyAdvice(cmd, err); err == nil {
+	if err = keyflags.WithAdvice(cmd, err); err == nil {
 		return 0
 	}
-	if e, ok := errors.AsType[exitCode](err); ok {
+	if e, ok := errors.AsType[cli.ExitCode](err); ok {
 		return int(e)
 	}
-	if e, ok := errors.AsType[usageError](err); ok {
-		fmt.Fprint(os.Stderr, "helenus: ", e.advice())
-		return exitUsage
+	if e, ok := errors.AsType[cli.UsageError](err); ok {
+		fmt.Fprint(os.Stderr, "helenus: ", e.Advice())
+		return cli.ExitUsage
 	}
 	if e, ok := errors.AsType[instance.ConfigError](err); ok {
-		fmt.Fprintf(os.Stderr, "helenus: %v%s\n", e, containerAdvice(args, e.Err))
+		fmt.Fprintf(os.Stderr, "helenus: %v%s\n", e, startcmd.ContainerAdvice(args, e.Err))
 		if startsNode && outside.IsLate(e) {
-			return exitLate
+			return cli.ExitLate
 		}
-		return exitConfig
+		return cli.ExitConfig
 	}
 	if strings.HasPrefix(err.Error(), "unknown command") || strings.Contains(err.Error(), "arg(s)") {
-		fmt.Fprint(os.Stderr, "helenus: ", usageError{err, cmd}.advice())
-		return exitUsage
+		fmt.Fprint(os.Stderr, "helenus: ", cli.UsageError{Err: err, Cmd: cmd}.Advice())
+		return cli.ExitUsage
 	}
-	fmt.Fprintf(os.Stderr, "helenus: %v%s\n", err, containerAdvice(args, err))
+	fmt.Fprintf(os.Stderr, "helenus: %v%s\n", err, startcmd.ContainerAdvice(args, err))
 	return 1
 }
-
-// exitCode is an error that ends the program without a further message.
-type exitCode int
-
-func (exitCode) Error() string { return "exit" }

@@ -1,23 +1,29 @@
 package main
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/probe"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/sstablecmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/startcmd"
+)
 
 // calledAs chooses what to run by the name under which the program was called. Links to the program can thus replace Cassandra's programs.
 func calledAs(name string, args []string) int {
 	switch name = strings.TrimSuffix(name, ".exe"); name {
 	case "cassandra":
-		return cassandra(args)
+		return startcmd.RunAsCassandra(args, run)
 	case "nodetool", "cqlsh":
 		return run(append([]string{name}, args...))
 	case "curl":
-		return curl(args)
+		return probe.Curl(args)
 	case "ready-probe.sh":
-		return readyProbe()
+		return probe.Ready()
 	case "nc":
-		return netcat(args)
+		return probe.Netcat(args)
 	}
-	if tool, ok := sstableTools[name]; ok {
-		return tool.run(name, args)
+	if tool, ok := sstablecmd.Tools[name]; ok {
+		return tool.Run(name, args, run)
 	}
 	return run(args)
 }

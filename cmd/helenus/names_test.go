@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -40,10 +41,10 @@ func TestNames(t *testing.T) {
 		{"helenus.exe", "version", 0, "Cassandra 5.0.6 compatible"},
 		{"nodetool", "help", 0, "usage: nodetool"},
 		{"cassandra", "-v", 0, "5.0.6\n"},
-		{"cassandra", "-x", exitUsage, "unknown shorthand flag"},
-		{"cassandra", "-f -Dcassandra.write_survey=true", exitUsage, "-Dcassandra.write_survey=true is not supported"},
-		{"cassandra", "-f -Dcassandra.settings.commitlog_sync=never", exitConfig, "-Dcassandra.settings.commitlog_sync"},
-		{"cassandra", "-f -Dcassandra.config=file:///nowhere/c.yaml", exitConfig, "/nowhere/c.yaml"},
+		{"cassandra", "-x", cli.ExitUsage, "unknown shorthand flag"},
+		{"cassandra", "-f -Dcassandra.write_survey=true", cli.ExitUsage, "-Dcassandra.write_survey=true is not supported"},
+		{"cassandra", "-f -Dcassandra.settings.commitlog_sync=never", cli.ExitConfig, "-Dcassandra.settings.commitlog_sync"},
+		{"cassandra", "-f -Dcassandra.config=file:///nowhere/c.yaml", cli.ExitConfig, "/nowhere/c.yaml"},
 	} {
 		cmd := command(t)
 		args, env := named(t, v.name, strings.Fields(v.args)...)

@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/probe"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/startcmd"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
@@ -65,7 +68,7 @@ func TestMountedSecrets(t *testing.T) {
 		if mode == 0o440 {
 			continue
 		}
-		if code, _, errs := call(t, append(args, "--admin-token-file", dir+"/..1/token")...); code != exitConfig || !strings.Contains(errs, "read by others") {
+		if code, _, errs := call(t, append(args, "--admin-token-file", dir+"/..1/token")...); code != cli.ExitConfig || !strings.Contains(errs, "read by others") {
 			t.Errorf("a token for everybody outside of a Secret: exit code %d\n%s", code, errs)
 		}
 	}
@@ -139,16 +142,16 @@ func TestManaged(t *testing.T) {
 	t.Parallel()
 	port, native := spareport.Number(t), spareport.Number(t)
 	ask := func(method, path string) int {
-		return curl([]string{"-X", method, "-s", "-m", "60", "-o", os.DevNull, "--fail", "http://127.0.0.1:" + port + "/api/v0/" + path})
+		return probe.Curl([]string{"-X", method, "-s", "-m", "60", "-o", os.DevNull, "--fail", "http://127.0.0.1:" + port + "/api/v0/" + path})
 	}
 	entry := func(variables ...string) *exec.Cmd {
-		cmd := command(t, "cassandra", "-f", "--"+entryFlag, "--data-dir", t.TempDir(), "--port", native, "--admin-port", "0")
+		cmd := command(t, "cassandra", "-f", "--"+startcmd.EntryFlag, "--data-dir", t.TempDir(), "--port", native, "--admin-port", "0")
 		cmd.Env = append(append(cmd.Env, variables...), "MGMT_API_LISTEN_TCP_PORT="+port, "MGMT_API_EXPLICIT_START=true", "TMPDIR="+t.TempDir(),
 			"CASSANDRA_CONF="+t.TempDir(), "HELENUS_AUTHENTICATOR=PasswordAuthenticator")
 		return cmd
 	}
 	plain := start(t, entry())
-	if code := ask("GET", "probes/liveness"); code != curlFailed {
+	if code := ask("GET", "probes/liveness"); code != probe.CurlFailed {
 		t.Errorf("without USE_MGMT_API: exit code %d", code)
 	}
 	plain.stop(t)
@@ -166,7 +169,7 @@ func TestManaged(t *testing.T) {
 		harness.Await(t, "the call "+c[1]+" succeeds", func() bool { return ask(c[0], c[1]) == 0 })
 	}
 	until(t, "(1 rows)", "cqlsh", "127.0.0.1", native, "-u", "ann", "-p", "s3cret", "-e", "SELECT role FROM system_auth.roles")
-	if codes := [3]int{ask("POST", "ops/node/drain"), ask("GET", "probes/liveness"), ask("GET", "probes/readiness")}; codes != [3]int{0, 0, curlRefused} {
+	if codes := [3]int{ask("POST", "ops/node/drain"), ask("GET", "probes/liveness"), ask("GET", "probes/readiness")}; codes != [3]int{0, 0, probe.CurlRefused} {
 		t.Errorf("drain, liveness and readiness: exit codes %v", codes)
 	}
 	if log := n.stop(t); !strings.Contains(log, "no login and no TLS") || strings.Contains(log, "s3cret") {
@@ -183,8 +186,8 @@ func TestCurl(t *testing.T) {
 	}))
 	defer s.Close()
 	defer close(ended)
-	for line, want := range map[string]int{"-sk URL": 0, "-s URL": curlFailed, "-sk -m 0.1 URL/slow": curlTimeout, "-d x URL": exitUsage} {
-		if got := curl(strings.Fields(strings.Replace(line, "URL", s.URL, 1))); got != want {
+	for line, want := range map[string]int{"-sk URL": 0, "-s URL": probe.CurlFailed, "-sk -m 0.1 URL/slow": probe.CurlTimeout, "-d x URL": cli.ExitUsage} {
+		if got := probe.Curl(strings.Fields(strings.Replace(line, "URL", s.URL, 1))); got != want {
 			t.Errorf("curl %s: exit code %d, want %d", line, got, want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -94,12 +95,12 @@ func TestSSTableCalls(t *testing.T) {
 		code int
 		want string
 	}{
-		{"sstable", exitUsage, "say what to do"},
-		{"sstable dump", exitUsage, "requires at least 1 arg(s)"},
-		{"sstable undo x", exitUsage, `unknown command "undo"`},
-		{"sstable dump --colour x", exitUsage, "unknown flag: --colour"},
+		{"sstable", cli.ExitUsage, "say what to do"},
+		{"sstable dump", cli.ExitUsage, "requires at least 1 arg(s)"},
+		{"sstable undo x", cli.ExitUsage, `unknown command "undo"`},
+		{"sstable dump --colour x", cli.ExitUsage, "unknown flag: --colour"},
 		{"sstable dump nb-9-big-Data.db", 1, "no such file"},
-		{"sstable meta -t DAYS x", exitUsage, "DAYS"},
+		{"sstable meta -t DAYS x", cli.ExitUsage, "DAYS"},
 		{"sstable verify .", 1, "there are no tables in this folder"},
 	} {
 		code, _, errs := call(t, strings.Fields(v.args)...)

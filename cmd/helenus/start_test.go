@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/startcmd"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
 	"github.com/helenusdb/helenus/internal/testutil/spareport"
@@ -24,7 +26,7 @@ import (
 func TestMain(m *testing.M) {
 	if os.Getenv("BE_HELENUS") != "" {
 		if behind, err := time.ParseDuration(os.Getenv(clockVariable)); err == nil {
-			wallClock = func() time.Time { return time.Now().Round(0).Add(-behind) }
+			startcmd.WallClock = func() time.Time { return time.Now().Round(0).Add(-behind) }
 		}
 		os.Exit(calledAs(filepath.Base(os.Args[0]), os.Args[1:]))
 	}
@@ -83,21 +85,21 @@ func TestCalls(t *testing.T) {
 		{"nodetool --help", 0, "The commands are:"},
 		{"nodetool flush shop --help", 0, "nodetool flush - Flush one or more tables"},
 		{"cassandra --help", 0, "/etc/cassandra/conf"},
-		{"", exitUsage, "Usage:"},
-		{"serve", exitUsage, `unknown command "serve"`},
-		{"starrt", exitUsage, "did you mean start?"},
-		{"sstable dupm", exitUsage, "did you mean dump?"},
-		{"start --datadir x", exitUsage, "did you mean --data-dir?"},
+		{"", cli.ExitUsage, "Usage:"},
+		{"serve", cli.ExitUsage, `unknown command "serve"`},
+		{"starrt", cli.ExitUsage, "did you mean start?"},
+		{"sstable dupm", cli.ExitUsage, "did you mean dump?"},
+		{"start --datadir x", cli.ExitUsage, "did you mean --data-dir?"},
 		{"--help", 0, "Come from Cassandra:\n  import"},
-		{"start --colour", exitUsage, "unknown flag: --colour"},
-		{"start now", exitUsage, `unknown command "now"`},
-		{"start --port many", exitUsage, `--port: expected a whole number, not "many"`},
-		{"start --port 70000", exitConfig, "out of range"},
-		{"start --port 0 --listen-address 0.0.0.0", exitConfig, "--insecure"},
-		{"start --memory --port 0 --admin-token-file nothing", exitLate, "nothing"},
-		{"start --config nowhere.yaml", exitConfig, "nowhere.yaml"},
-		{"bench", exitUsage, "name a workload"},
-		{"bench write --consistency SOME", exitUsage, "SOME"},
+		{"start --colour", cli.ExitUsage, "unknown flag: --colour"},
+		{"start now", cli.ExitUsage, `unknown command "now"`},
+		{"start --port many", cli.ExitUsage, `--port: expected a whole number, not "many"`},
+		{"start --port 70000", cli.ExitConfig, "out of range"},
+		{"start --port 0 --listen-address 0.0.0.0", cli.ExitConfig, "--insecure"},
+		{"start --memory --port 0 --admin-token-file nothing", cli.ExitLate, "nothing"},
+		{"start --config nowhere.yaml", cli.ExitConfig, "nowhere.yaml"},
+		{"bench", cli.ExitUsage, "name a workload"},
+		{"bench write --consistency SOME", cli.ExitUsage, "SOME"},
 		{"bench write --addr 127.0.0.1:1 --duration 1s", 1, "refused"},
 	} {
 		code, out, errs := call(t, strings.Fields(v.args)...)
@@ -111,7 +113,7 @@ func TestCalls(t *testing.T) {
 func TestNoFalseSecurity(t *testing.T) {
 	harness.Tier2(t)
 	t.Setenv("HELENUS_AUTHORIZER", "CassandraAuthorizer")
-	if code, out, errs := call(t, "start", "--memory", "--port", "0"); code != exitConfig || !strings.Contains(errs, "enable authentication") {
+	if code, out, errs := call(t, "start", "--memory", "--port", "0"); code != cli.ExitConfig || !strings.Contains(errs, "enable authentication") {
 		t.Errorf("an authorizer without logins: exit code %d\n%s%s", code, out, errs)
 	}
 	t.Setenv("HELENUS_AUTHENTICATOR", "PasswordAuthenticator")
@@ -258,7 +260,7 @@ func TestConfigLayers(t *testing.T) {
 		}
 	}
 	strict := command(t, "start", "--config", filepath.Join(cmd.Dir, "cassandra.yaml"), "--strict-config")
-	if out, err := strict.CombinedOutput(); err == nil || strict.ProcessState.ExitCode() != exitConfig || !strings.Contains(string(out), "role_managr") {
+	if out, err := strict.CombinedOutput(); err == nil || strict.ProcessState.ExitCode() != cli.ExitConfig || !strings.Contains(string(out), "role_managr") {
 		t.Errorf("strict: %v\n%s", err, out)
 	}
 	if _, err := os.Stat(filepath.Join(strict.Dir, "helenus-data")); err == nil {
@@ -353,7 +355,7 @@ func TestNodetool(t *testing.T) {
 		{"--admin-address", "0.0.0.0"}, {"--admin-port", "70000"}, {"--admin-token-file", open},
 		{"--admin-token-file", short},
 	} {
-		if code, _, errs := call(t, append([]string{"start", "--memory", "--port", "0"}, args...)...); code != exitConfig {
+		if code, _, errs := call(t, append([]string{"start", "--memory", "--port", "0"}, args...)...); code != cli.ExitConfig {
 			t.Errorf("%v: exit %d, %s", args, code, errs)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/startcmd"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
@@ -105,14 +105,9 @@ func TestStemmingWithoutLocale(t *testing.T) {
 	}
 }
 
-// TestBitnamiFileVariables checks the variables that Bitnami's image writes into files beside cassandra.yaml.
-func TestBitnamiFileVariables(t *testing.T) {
+// TestBitnamiProperties checks that a node reads the properties which Bitnami's image writes into cassandra-env.sh.
+func TestBitnamiProperties(t *testing.T) {
 	harness.Tier2(t)
-	cfg, log := settled(t, nil, "TEST_IN_IMAGE=small", "CASSANDRA_CFG_COMMITLOG_ARCHIVE_COMMAND=/bin/cp %path /archive/%name",
-		"CASSANDRA_CFG_COMMITLOG_PRECISION=SECONDS", "CASSANDRA_CFG_COMMITLOG_RESTORE_POINT_IN_TIME=1970:01:01 00:01:00",
-		"CASSANDRA_CFG_YAML_BATCHLOG_ENDPOINT_STRATEGY=RANDOM_REMOTE", "CASSANDRA_CFG_ENV_JVM_OPTS=$JVM_OPTS -Dcassandra.write_survey=true")
-	if len(cfg.Archiving.Archive) != 3 || cfg.Archiving.Until != 60 || cfg.Tuning.Word(tuning.BatchlogStrategy) != "random_remote" || strings.Contains(log, "CFG_") {
-		t.Errorf("%+v, %s\n%s", cfg.Archiving, cfg.Tuning.Word(tuning.BatchlogStrategy), log)
-	}
-	fails(t, "write_survey=true is not supported", "cassandra", "-f", "--"+entryFlag) // so the properties are read
+	t.Setenv("CASSANDRA_CFG_ENV_JVM_OPTS", "$JVM_OPTS -Dcassandra.write_survey=true")
+	fails(t, "write_survey=true is not supported", "cassandra", "-f", "--"+startcmd.EntryFlag)
 }

@@ -14,6 +14,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/benchcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/democmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/importcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/startcmd"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -38,19 +43,21 @@ func TestWrongFlags(t *testing.T) {
 	harness.Tier2(t)
 	t.Parallel()
 	seen := 0
-	for _, cmd := range []*cobra.Command{startCommand(), demoCommand(), importCommand(), workloadCommand("write")} {
+	write, _, err := benchcmd.Command().Find([]string{"write"})
+	must(t, err)
+	for _, cmd := range []*cobra.Command{startcmd.Command(version), democmd.Command(version), importcmd.Command(), write} {
 		line := []string{cmd.Name()}
 		if cmd.Name() == "write" {
 			line = []string{"bench", "write"}
 		}
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
-			if wanted[f.Value.Type()] == "" {
+			if cli.WantedValues[f.Value.Type()] == "" {
 				return
 			}
 			seen++
 			code, _, errs := call(t, append(line, "--"+f.Name+"=wrong")...)
-			wantAdvice(t, cmd.Name()+" --"+f.Name, errs, "--"+f.Name+": expected "+wanted[f.Value.Type()]+`, not "wrong"`)
-			if code != exitUsage {
+			wantAdvice(t, cmd.Name()+" --"+f.Name, errs, "--"+f.Name+": expected "+cli.WantedValues[f.Value.Type()]+`, not "wrong"`)
+			if code != cli.ExitUsage {
 				t.Errorf("%s --%s: exit code %d", cmd.Name(), f.Name, code)
 			}
 		})

@@ -180,6 +180,11 @@ func commandName(key ast.Expr) string {
 // programFlags looks at the variable of each flag that is declared with package pflag. A flag without a variable must be asked for by name.
 // A flag whose help comes from Find is the item that it names.
 func (s *source) programFlags() (all []declared) {
+	// The package startcmd reads the flags that stand for settings, whichever command has declared them.
+	const start = "cmd/helenus/internal/startcmd"
+	bodies := s.bodies(start)
+	settings := map[string]bool{}
+	s.reach(bodies[s.lookup(start, "settingOf")], bodies, func(n ast.Node) { settings[textOf(n)] = true })
 	mentions := map[[2]string]int{}
 	s.inspect("cmd/", func(dir string, n ast.Node) { mentions[[2]string{dir, textOf(n)}]++ })
 	s.inspect("cmd/", func(dir string, n ast.Node) {
@@ -200,7 +205,7 @@ func (s *source) programFlags() (all []declared) {
 		if name == "" {
 			return
 		}
-		read := mentions[[2]string{dir, name}] > 1
+		read := mentions[[2]string{dir, name}] > 1 || settings[name]
 		if address, ok := target.(*ast.UnaryExpr); ok {
 			read = s.isRead(s.info.Uses[nameIn(address)])
 		} else if target != nil { // the flag has a type of its own

@@ -1,8 +1,0 @@
-//go:build !faults
-
-package main
-
-import "github.com/helenusdb/helenus/cluster/instance"
-
-// takeFaults does nothing outside the test build.
-func takeFaults(*instance.Options) error { return nil }
