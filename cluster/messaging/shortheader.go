@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/binread"
 	"github.com/helenusdb/helenus/internal/fair"
 )
 
@@ -77,66 +78,45 @@ func (c *headerCodec) parse(h *header, b []byte) (n int, err error) {
 	if !c.short {
 		return h.parseFixed(b)
 	}
-	k, in := b[0], varints{rest: b[1:]}
+	k, in := b[0], binread.Reader{B: b[1:]}
 	if err := h.setFlags(k &^ repeats); err != nil {
 		return 0, err
 	}
 	if k&repeats == 0 {
-		if c.size = int(in.upTo(min(math.MaxUint32, math.MaxInt))); h.kind == kindRequest {
-			c.verb, c.epoch = Verb(in.upTo(math.MaxUint16)), in.upTo(math.MaxUint64)
+		c.size = int(in.UvarintUpTo(min(math.MaxUint32, math.MaxInt)))
+		if h.kind == kindRequest {
+			c.verb, c.epoch = Verb(in.UvarintUpTo(math.MaxUint16)), in.Uvarint()
 		}
 	}
-	counter := c.id>>slotBits + uint64(in.signed())
-	c.id = counter<<slotBits | (c.id+uint64(in.signed()))&maxPending
+	counter := c.id>>slotBits + uint64(in.Varint())
+	c.id = counter<<slotBits | (c.id+uint64(in.Varint()))&maxPending
 	h.size, h.id = c.size, c.id
 	if h.kind == kindRequest {
 		c.parseRequest(h, k, &in)
 	} else {
 		for i := 0; h.costed && i < len(h.read); i++ {
-			h.read[i] = uint32(in.upTo(math.MaxUint32))
+			h.read[i] = uint32(in.UvarintUpTo(math.MaxUint32))
 		}
 	}
-	if in.bad {
+	if in.Bad {
 		return 0, errFrame("a message's header ends early, or has too large a number")
 	}
-	return len(b) - len(in.rest), nil
+	return len(b) - len(in.B), nil
 }
 
 // parseRequest reads the fields that follow the id of a request with the flags k.
-func (c *headerCodec) parseRequest(h *header, k byte, in *varints) {
-	c.micros += uint32(in.signed())
+func (c *headerCodec) parseRequest(h *header, k byte, in *binread.Reader) {
+	c.micros += uint32(in.Varint())
 	h.verb, h.epoch, h.budget = c.verb, c.epoch, time.Duration(c.micros)*time.Microsecond
 	if k&traced != 0 {
-		n := copy(h.trace[:], in.rest)
-		in.rest, in.bad = in.rest[n:], in.bad || n < len(h.trace)
+		copy(h.trace[:], in.Take(uint64(len(h.trace))))
 	}
 	if k&tagged != 0 {
 		for _, field := range [...]*uint32{&c.tag.Role, &c.tag.Address, &c.tag.Conn, &c.tag.Request} {
-			*field += uint32(in.signed())
+			*field += uint32(in.Varint())
 		}
-		shares := in.upTo(2*math.MaxUint16 + 1)
+		shares := in.UvarintUpTo(2*math.MaxUint16 + 1)
 		h.tag = c.tag
 		h.tag.Shares, h.tag.Deep = uint16(shares>>1), shares&1 != 0
 	}
-}
-
-// varints reads numbers. The flag "bad" is set once a number was cut off or too large.
-type varints struct {
-	rest []byte
-	bad  bool
-}
-
-func (v *varints) upTo(most uint64) uint64 {
-	x, n := binary.Uvarint(v.rest)
-	if n <= 0 || x > most {
-		v.bad = true
-		return 0
-	}
-	v.rest = v.rest[n:]
-	return x
-}
-
-func (v *varints) signed() int64 {
-	x := v.upTo(math.MaxUint64)
-	return int64(x>>1) ^ -int64(x&1)
 }

@@ -21,6 +21,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/binread"
 )
 
 // Ballot identifies a Paxos round. Its Time, in microseconds, is also the timestamp of the round's write, and is unique within a
@@ -216,34 +217,11 @@ func (r *Reply) Append(dst []byte) []byte {
 	return dst
 }
 
-// decoder reads fields from b. If the input is too short, it sets the flag "bad" and returns zeros from then on.
-type decoder struct {
-	b   []byte
-	bad bool
-}
-
-func (d *decoder) take(n uint64) []byte {
-	if d.bad || n > uint64(len(d.b)) {
-		d.bad, d.b = true, nil
-		return nil
-	}
-	v := d.b[:n:n]
-	d.b = d.b[n:]
-	return v
-}
-
-func (d *decoder) bytes() []byte {
-	n, size := binary.Uvarint(d.b)
-	if size <= 0 {
-		d.bad = true
-		return nil
-	}
-	d.b = d.b[size:]
-	return d.take(n)
-}
+// decoder reads the fields of a request or a reply.
+type decoder struct{ binread.Reader }
 
 func (d *decoder) ballot() (b Ballot) {
-	if v := d.take(16); v != nil {
+	if v := d.Take(16); v != nil {
 		b.Time = int64(binary.BigEndian.Uint64(v))
 		copy(b.Node[:], v[8:])
 	}
@@ -251,7 +229,7 @@ func (d *decoder) ballot() (b Ballot) {
 }
 
 func (d *decoder) end() error {
-	if d.bad || len(d.b) > 0 {
+	if d.Bad || len(d.B) > 0 {
 		return ErrEncoding
 	}
 	return nil
@@ -259,30 +237,31 @@ func (d *decoder) end() error {
 
 // DecodeRequest reads a request, which shares b's memory.
 func DecodeRequest(b []byte) (*Request, error) {
-	d := decoder{b: b}
+	d := decoder{binread.Reader{B: b}}
 	r := &Request{}
-	copy(r.Table[:], d.take(16))
-	r.Key, r.Ballot = d.bytes(), d.ballot()
-	if v := d.take(8); v != nil {
+	copy(r.Table[:], d.Take(16))
+	r.Key, r.Ballot = d.Bytes(), d.ballot()
+	if v := d.Take(8); v != nil {
 		r.Electorate = binary.BigEndian.Uint64(v)
 	}
-	r.Change = d.bytes()
-	if r.Carries = len(d.b) > 0; r.Carries {
-		r.Committed, r.Update = d.ballot(), d.bytes()
+	r.Change = d.Bytes()
+	r.Carries = len(d.B) > 0
+	if r.Carries {
+		r.Committed, r.Update = d.ballot(), d.Bytes()
 	}
 	return r, d.end()
 }
 
 // DecodeReply reads a reply, which shares b's memory.
 func DecodeReply(b []byte) (*Reply, error) {
-	d := decoder{b: b}
+	d := decoder{binread.Reader{B: b}}
 	r := &Reply{}
-	done := d.take(1)
+	done := d.Take(1)
 	r.Done = len(done) == 1 && done[0] == 1
-	r.Promised, r.Accepted, r.Proposal = d.ballot(), d.ballot(), d.bytes()
-	r.Committed, r.Update = d.ballot(), d.bytes()
-	if len(d.b) > 0 {
-		r.Seen = &Seen{d.ballot(), d.bytes()}
+	r.Promised, r.Accepted, r.Proposal = d.ballot(), d.ballot(), d.Bytes()
+	r.Committed, r.Update = d.ballot(), d.Bytes()
+	if len(d.B) > 0 {
+		r.Seen = &Seen{d.ballot(), d.Bytes()}
 	}
 	return r, d.end()
 }
