@@ -50,8 +50,7 @@ func (s *Source) openCSV(text io.Reader) error {
 	if s.Names, s.Next = s.options.Columns, c.next; s.Names != nil {
 		return nil
 	}
-	d := c.records.Delimiter
-	c.records.Spaced = strings.Contains(first, d) && strings.Count(first, d+" ") == strings.Count(first, d)
+	c.records.Spaced = csvtext.IsSpaced(first, c.records.Delimiter)
 	header, failure := c.records.Read()
 	s.Names, c.header = header.Fields, strings.TrimRight(header.Raw, "\r\n")
 	return cmp.Or(failure, header.Problem, s.finish(Record{Raw: header.Raw}).Problem)
@@ -62,12 +61,12 @@ func (c *csvSource) firstLine(lines script.Lines) (string, error) {
 	for ; ; c.records.Line++ {
 		c.taken = 0
 		line, err := lines.Next()
-		named, isExcels := strings.CutPrefix(strings.TrimRight(line, "\r\n"), "sep=")
+		named := csvtext.NamedDelimiter(line)
 		switch {
 		case err != nil:
 			return "", err
 		case c.records.Line < c.options.SkipLines || strings.Trim(line, ",; \t\r\n") == "":
-		case isExcels && slices.Contains(csvtext.UsualDelimiters, named):
+		case slices.Contains(csvtext.UsualDelimiters, named):
 			c.Format.Delimiter = cmp.Or(c.Format.Delimiter, named)
 		case c.options.Columns != nil: // only a header shows the delimiter for sure
 			return line, nil
@@ -91,8 +90,8 @@ func (c *csvSource) next() (Record, error) {
 			return Record{}, err
 		case r.Swallowed > 0:
 			return Record{}, fmt.Errorf("the quotes from line %d on do not match: is the file cut off?", line)
-		case r.Problem == nil && !slices.Contains(r.Quoted, true) && !slices.ContainsFunc(r.Fields, func(f string) bool { return strings.TrimSpace(f) != "" }):
-			continue // spreadsheets leave empty rows
+		case r.IsBlank():
+			continue
 		}
 		c.noteDoubts(r)
 		c.noteEscapes(r)

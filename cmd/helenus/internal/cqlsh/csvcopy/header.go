@@ -36,7 +36,7 @@ func (s *source) learnDialect(header csvtext.Record) csvtext.Record {
 	}
 	for _, delimiter := range delimiters {
 		r := csvtext.Reader{Dialect: csvtext.NewDialect(delimiter, s.Quote, s.Escape), Next: script.NewLines(strings.NewReader(header.Raw)).Next, Limit: s.FieldLimit}
-		r.Spaced = strings.Count(header.Raw, delimiter+" ") == strings.Count(header.Raw, delimiter)
+		r.Spaced = csvtext.IsSpaced(header.Raw, delimiter)
 		if rec, err := r.Read(); err == nil && rec.Problem == nil && len(s.columns) > 1 && s.namesColumns(rec) {
 			s.records.Dialect, s.records.Spaced = r.Dialect, r.Spaced
 			return rec

@@ -75,8 +75,7 @@ func (s *source) next() (csvtext.Record, error) {
 		if err != nil {
 			return rec, err
 		}
-		// A first line such as "sep=;" is Excel's way to name the delimiter.
-		if delimiter, ok := strings.CutPrefix(strings.TrimRight(rec.Raw, "\r\n"), "sep="); ok && rec.Line == 1 && len(delimiter) == 1 {
+		if delimiter := csvtext.NamedDelimiter(rec.Raw); delimiter != "" && rec.Line == 1 {
 			s.records.Dialect = csvtext.NewDialect(delimiter, s.Quote, s.Escape)
 			continue
 		}
@@ -131,7 +130,7 @@ func (s *source) isEmpty(rec csvtext.Record) bool {
 	if len(s.order) == 1 {
 		return strings.TrimRight(rec.Raw, "\r\n") == ""
 	}
-	return rec.Problem == nil && !slices.Contains(rec.Quoted, true) && !slices.ContainsFunc(rec.Fields, func(f string) bool { return strings.TrimSpace(f) != "" })
+	return rec.IsBlank()
 }
 
 // check returns what is wrong with the shape of a row, with the likely cause.
