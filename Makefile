@@ -52,14 +52,14 @@ endif
 
 cover: export CGO_ENABLED = 0
 cover: COVER = $(CURDIR)/.cache/cover
-cover: ## show the share of each layer's statements that make test runs; .cache/cover/profile has the lines
+cover: ## show how much of each layer make test runs
 	rm -rf $(COVER) && mkdir -p $(COVER)/counters
 	$(TEST) -tags invariants -parallel 4 -coverpkg=./... ./... -args -test.gocoverdir=$(COVER)/counters | sed 's/\tcoverage:.*//'
 	$(GO) build -trimpath -tags invariants -coverpkg=./... -o $(COVER)/helenus ./cmd/helenus
 	cd integration && GOCOVERDIR=$(COVER)/counters HELENUS_BIN=$(COVER)/helenus $(TEST) -count=1 ./smoke ./oracle
-	$(GO) tool covdata textfmt -i $(COVER)/counters -o $(COVER)/profile
-	@awk 'NR > 1 { layer = split($$1, path, "/") > 4 ? path[4] : "."; all[layer] += $$2; if ($$3 > 0) run[layer] += $$2 } \
-		END { for (layer in all) printf "%-12s %3.0f %% of %6d statements\n", layer, 100 * run[layer] / all[layer], all[layer] }' $(COVER)/profile | sort
+	$(GO) tool covdata textfmt -i $(COVER)/counters -o /dev/stdout | tee $(COVER)/profile | \
+		awk 'NR > 1 { layer = split($$1, path, "/") > 4 ? path[4] : "."; all[layer] += $$2; if ($$3 > 0) run[layer] += $$2 } \
+		END { for (layer in all) printf "%-12s %3.0f %% of %6d statements\n", layer, 100 * run[layer] / all[layer], all[layer] }' | sort
 
 lint: ## run go vet, and check the formatting
 	$(GO) vet ./...

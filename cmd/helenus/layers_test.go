@@ -107,7 +107,7 @@ var allowedImports = map[string]string{
 	"cluster/messaging":          "cql cql/certs internal/latency internal/socket internal/workers",
 	"cluster/messaging/faultnet": "",
 
-	"cluster/metadata": "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token storage/archive storage/commitlog " +
+	"cluster/metadata": "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token cql/types storage/archive storage/commitlog " +
 		"storage/format storage/smallfile storage/vfs",
 	"cluster/metadata/founding": "cluster/internal/internode cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview " +
 		"cluster/metadata cluster/peers/clock cluster/requests/coordinator cql/schema cql/token storage",
@@ -249,7 +249,7 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/bulk/rowfile": "cmd/helenus/internal/bulk/csvtext cmd/helenus/internal/bulk/parquetfile " +
 		"cmd/helenus/internal/bulk/valuetext cql/client/script cql/types cql/wire internal/textfile",
 	"cmd/helenus/internal/bulk/tableio":    "cql cql/client cql/client/remote cql/wire",
-	"cmd/helenus/internal/bulk/tablewatch": "cmd/helenus/internal/bulk/tableio cql/client/remote cql/types cql/wire",
+	"cmd/helenus/internal/bulk/tablewatch": "cmd/helenus/internal/bulk/tableio cql cql/client/remote cql/types cql/wire",
 	"cmd/helenus/internal/bulk/valuetext":  "cql/client/display cql/types",
 	"cmd/helenus/internal/bulkcmd": "cmd/helenus/internal/bulk cmd/helenus/internal/bulk/clause cmd/helenus/internal/bulk/csvtext " +
 		"cmd/helenus/internal/bulk/parquetfile cmd/helenus/internal/bulk/rowfile cmd/helenus/internal/bulk/valuetext cmd/helenus/internal/cli " +
