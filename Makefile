@@ -57,8 +57,8 @@ cover: ## show how much of each layer make test runs
 	$(TEST) -tags invariants -parallel 4 -coverpkg=./... ./... -args -test.gocoverdir=$(COVER)/counters | sed 's/\tcoverage:.*//'
 	$(GO) build -trimpath -tags invariants -coverpkg=./... -o $(COVER)/helenus ./cmd/helenus
 	cd integration && GOCOVERDIR=$(COVER)/counters HELENUS_BIN=$(COVER)/helenus $(TEST) -count=1 ./smoke ./oracle
-	$(GO) tool covdata textfmt -i $(COVER)/counters -o /dev/stdout | tee $(COVER)/profile | \
-		awk 'NR > 1 { layer = split($$1, path, "/") > 4 ? path[4] : "."; all[layer] += $$2; if ($$3 > 0) run[layer] += $$2 } \
+	$(GO) tool covdata textfmt -i $(COVER)/counters -o /dev/stdout | awk '{ print > "$(COVER)/profile" } \
+		NR > 1 { layer = split($$1, path, "/") > 4 ? path[4] : "."; all[layer] += $$2; if ($$3 > 0) run[layer] += $$2 } \
 		END { for (layer in all) printf "%-12s %3.0f %% of %6d statements\n", layer, 100 * run[layer] / all[layer], all[layer] }' | sort
 
 lint: ## run go vet, and check the formatting
