@@ -100,13 +100,7 @@ benchmarks: ## list the benchmarks
 bench: ## run a benchmark: NAME=ring BENCHFLAGS='-seconds 3'
 	@$(CAMPAIGN) -bench $(or $(CHOSEN),requests)
 
-# Each entry of the table is also a target, and five of them have an older name for SEEDS.
-badweek:       export SEEDS ?= $(WEEKS)
-hurried:       export SEEDS ?= $(SHIFTS)
-powercuts:     export SEEDS ?= $(CUTS)
-migrate-live:  export SEEDS ?= $(MOVES)
-migrate-twins: export SEEDS ?= $(TWINS)
-
+# Each entry of the table is also a target.
 $(CAMPAIGNS):
 	@$(CAMPAIGN) $@
 

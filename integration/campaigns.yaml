@@ -274,7 +274,7 @@ campaigns:
     takes: hours
     schedule: nightly
     seeds: 500
-    env: OLDER=${OLDER:-cf1b80d} # a build of version 0.1.0 that supports the data formats up to 5
+    env: OLDER=${OLDER:-1e454242} # release 0.4.0
     run: |
       $MAKE --no-print-directory ".cache/helenus-$OLDER"
       $GO -C integration run ./badweek -old "$PWD/.cache/helenus-$OLDER" -upgrade
@@ -289,29 +289,21 @@ campaigns:
     tests: [integration/crash, integration/ring]
 
   - name: versions
-    shows: The manuals, tools and nodes of the releases in RELEASED work with this build, and so do the running feeds of those in WITH_FEEDS.
+    shows: The manual, tools, nodes and running feeds of the release before, which is the commit RELEASED, work with this build.
     needs: Linux, git, Java and Maven
     takes: half an hour
     schedule: nightly
     make: build
-    env: RELEASED="${RELEASED-eac56afa 11f918d7 ba541cb4 40fd4248 1e454242}" WITH_FEEDS="${WITH_FEEDS-11f918d7 ba541cb4 40fd4248 1e454242}"
+    env: RELEASED=${RELEASED:-1e454242} # release 0.4.0
     run: |
+      $MAKE --no-print-directory ".cache/helenus-$RELEASED"
+      mkdir -p ".cache/manual-$RELEASED"
+      git archive "$RELEASED" README.md docs | tar -x -C ".cache/manual-$RELEASED"
+      export EARLIER_BIN=$PWD/.cache/helenus-$RELEASED EARLIER_MANUAL=$PWD/.cache/manual-$RELEASED
       code=0
-      for commit in $RELEASED; do
-        echo "release $commit"
-        $MAKE --no-print-directory ".cache/helenus-$commit"
-        mkdir -p ".cache/manual-$commit"
-        git archive "$commit" README.md docs | tar -x -C ".cache/manual-$commit"
-        EARLIER_BIN=$PWD/.cache/helenus-$commit EARLIER_MANUAL=$PWD/.cache/manual-$commit \
-          $GO -C integration test -tags outside ./pages -run TestVersions -count=1 -timeout 60m -v || code=1
-      done
-      for commit in $WITH_FEEDS; do
-        echo "feeds of $commit"
-        $MAKE --no-print-directory ".cache/helenus-$commit"
-        EARLIER_BIN=$PWD/.cache/helenus-$commit integration/feeds/run.sh || code=1
-      done
-      $MAKE --no-print-directory .cache/helenus-1e454242 # the last release without the relay of nodetool --all-nodes
-      EARLIER_BIN=$PWD/.cache/helenus-1e454242 $GO -C integration test -tags outside ./ring -run TestAllNodesBesideEarlier -count=1 -v || code=1
+      $GO -C integration test -tags outside ./pages -run TestVersions -count=1 -timeout 60m -v || code=1
+      integration/feeds/run.sh || code=1
+      $GO -C integration test -tags outside ./ring -run TestAllNodesBesideEarlier -count=1 -v || code=1
       exit $code
 
   - name: small
@@ -600,7 +592,7 @@ campaigns:
     takes: half an hour
     schedule: nightly
     root: true
-    env: EARLIER_CHART=${EARLIER_CHART:-eac56afa} # a build of version 0.1.0 whose chart is upgraded
+    env: EARLIER_CHART=${EARLIER_CHART:-1e454242} # release 0.4.0, whose chart is upgraded
     run: |
       $MAKE --no-print-directory "$KUBE/helm" release RELEASE=.cache/image TARGETS="linux/$($GO env GOARCH)"
       mkdir -p .cache/earlier

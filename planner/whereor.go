@@ -105,9 +105,6 @@ func (r *Restrictions) eachColumn(filters []filterTerm, visit func(*schema.Colum
 	}
 }
 
-// HasOr reports whether the statement filters by an OR.
-func (r *Restrictions) HasOr() bool { return r.ors != nil }
-
 // EachInOr calls visit for each restriction within an OR, with the index that serves it, or nil.
 func (r *Restrictions) EachInOr(visit func(*schema.Column, *schema.Index)) {
 	r.eachColumn(r.ors, visit)

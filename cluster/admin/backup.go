@@ -74,7 +74,7 @@ type Layout struct {
 	// Migrating lists the keyspaces of a live migration.
 	Migrating []string `json:"migrating,omitempty"`
 	// Switched says that the migration has made this cluster authoritative for the keyspaces in Migrating. Until then, clients may see
-	// rows that this cluster still lacks. The field is nil if nothing is being migrated, or if an older version leaves it out.
+	// rows that this cluster still lacks. The field is nil if nothing is being migrated.
 	Switched *bool `json:"switched,omitempty"`
 	// Feeds lists the change feeds.
 	Feeds []SavedFeed `json:"feeds,omitempty"`

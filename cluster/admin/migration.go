@@ -98,8 +98,8 @@ type MigrationResult struct {
 	Shipment *Shipment `json:"shipment,omitempty"`
 	// Complete is the answer to the step "sent". It says that all nodes of the Cassandra cluster have now sent their SSTables.
 	Complete bool `json:"complete,omitempty"`
-	// Audited is part of the answer to the step "switch". It says that Notes has a warning for each table that is not known to be exact. An
-	// older version leaves the field out.
+	// Audited is part of the answer to the step "switch". It says that Notes has a warning for each table that is not known to be exact. The
+	// tool of release 0.4.0 warns without it.
 	Audited bool `json:"audited,omitempty"`
 }
 

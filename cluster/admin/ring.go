@@ -22,8 +22,6 @@ type Ringer interface {
 	// Ranges returns the ranges of a keyspace's ring with their replicas.
 	Ranges(keyspace string) ([]RingRange, error)
 	DescribeCluster() Cluster
-	// SchemaVersion returns the version that clients and other nodes see for the given schema.
-	SchemaVersion(*schema.Snapshot) schema.UUID
 	// Gossip returns the gossip state of each node, ordered by address.
 	Gossip() []GossipEndpoint
 	// Phi returns the failure detector's suspicion level for each node, ordered by address.
@@ -162,7 +160,7 @@ type Endpoint struct {
 }
 
 func describeRing(_ context.Context, n Ringer, a KeyspaceArguments) (RingDescription, error) {
-	d := RingDescription{SchemaVersion: n.SchemaVersion(n.Schema()).String()}
+	d := RingDescription{SchemaVersion: n.Schema().Version.String()}
 	if n.Schema().Keyspaces.At(a.Keyspace) == nil {
 		return RingDescription{}, Failed("No such keyspace: %s", a.Keyspace)
 	}

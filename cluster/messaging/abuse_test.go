@@ -21,7 +21,7 @@ import (
 // intruder connects with a valid handshake. Like a real node, it retries when it is crowded out.
 func intruder(t *testing.T, to *Messenger, addr string) net.Conn {
 	t.Helper()
-	h := hello{min: 1, max: 1, lane: Large, cluster: to.id.Load().cluster, host: [16]byte{7, 7}, addr: netip.MustParseAddrPort(addr)}
+	h := hello{min: minVersion, max: Version, lane: Large, cluster: to.id.Load().cluster, host: [16]byte{7, 7}, addr: netip.MustParseAddrPort(addr)}
 	for range 100 {
 		c := mustDial(t, to.opts.Address)
 		_, _ = c.Write(h.append(nil))
@@ -48,7 +48,7 @@ func wantClosed(t *testing.T, what string, c net.Conn) {
 // TestStrangers checks that other protocols are refused and counted.
 func TestStrangers(t *testing.T) {
 	b := node(t, nil, nil)
-	good := hello{min: 1, max: 1, cluster: b.id.Load().cluster, host: [16]byte{1, 2}, addr: netip.MustParseAddrPort("127.0.0.1:9")}
+	good := hello{min: minVersion, max: Version, cluster: b.id.Load().cluster, host: [16]byte{1, 2}, addr: netip.MustParseAddrPort("127.0.0.1:9")}
 	whole := good.append(nil)
 	future, long, cut := bytes.Clone(whole), bytes.Clone(whole), whole[:20]
 	future[6], future[7] = 7, 9

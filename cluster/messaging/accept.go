@@ -2,6 +2,7 @@ package messaging
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -133,7 +134,7 @@ func (m *Messenger) receiveHello(nc net.Conn) (*inbound, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer := welcome{version: agree(minVersion, maxVersion, h.min, h.max), host: m.id.Load().host}
+	answer := welcome{version: agree(minVersion, Version, h.min, h.max), host: m.id.Load().host}
 	if h.lane == adminLane {
 		allowStalls(plain)
 		if answer.admin = adminClosed; m.admin.Load() != nil {
@@ -153,7 +154,7 @@ func (m *Messenger) receiveHello(nc net.Conn) (*inbound, error) {
 	if err := nc.SetDeadline(time.Time{}); err != nil {
 		return nil, err
 	}
-	return m.newInbound(&link{Conn: socket.Restful(nc, &m.rest.on), host: h.host, compress: h.compress, version: answer.version}, h, member), nil
+	return m.newInbound(&link{Conn: socket.Restful(nc, &m.rest.on), host: h.host, compress: h.compress}, h, member), nil
 }
 
 // judge decides whether to accept a peer, and whether it is a member of the cluster.
@@ -167,8 +168,10 @@ func (m *Messenger) judge(c net.Conn, h *hello, version uint8) (member bool, err
 		m.opts.Knocked(h.addr, h.name == nameSum(m.opts.ClusterName))
 	}
 	switch {
+	case h.max < minVersion:
+		return false, &refusal{wrongVersion, fmt.Sprintf("node %v runs Helenus 0.3.0 or earlier: %s", h.addr, upgradeStep)}
 	case version == 0:
-		return false, &refusal{wrongVersion, wrongVersion.String()}
+		return false, &refusal{wrongVersion, fmt.Sprintf("node %v is more than one release ahead: upgrade by one release at a time", h.addr)}
 	case !strange && h.cluster != ours.cluster:
 		return false, &refusal{wrongCluster, wrongCluster.String()}
 	case h.addr == m.opts.Address:

@@ -64,7 +64,7 @@ func (m *Messenger) dialWith(e *Encryption, to netip.AddrPort, lane Lane) (*link
 func (m *Messenger) sendHello(c net.Conn, to netip.AddrPort, lane Lane) (*link, error) {
 	id := m.id.Load()
 	h := hello{
-		min: minVersion, max: maxVersion, lane: lane, cluster: id.cluster, host: id.host, addr: m.opts.Address,
+		min: minVersion, max: Version, lane: lane, cluster: id.cluster, host: id.host, addr: m.opts.Address,
 		name: nameSum(m.opts.ClusterName), compress: m.opts.Compression.covers(m.distance(to)),
 	}
 	if _, err := c.Write(h.append(nil)); err != nil {
@@ -80,14 +80,14 @@ func (m *Messenger) sendHello(c net.Conn, to netip.AddrPort, lane Lane) (*link, 
 		return nil, err
 	case w.verdict != accepted:
 		return nil, fmt.Errorf("the node refuses this one: %v", w.verdict)
-	case w.version < minVersion || w.version > maxVersion:
+	case w.version < minVersion || w.version > Version:
 		return nil, fmt.Errorf("the node speaks version %d", w.version)
-	case lane == adminLane && w.admin == adminUnknown:
+	case lane == adminLane && w.version < Version:
 		return nil, ErrEarlierVersion
 	case lane == adminLane && w.admin != adminOpen:
 		return nil, errAdminClosed
 	}
-	return &link{Conn: socket.Restful(c, &m.rest.on), host: w.host, compress: h.compress, version: w.version}, nil
+	return &link{Conn: socket.Restful(c, &m.rest.on), host: w.host, compress: h.compress}, nil
 }
 
 // tune sets a connection's timeouts and buffer sizes. It skips options that the system lacks.

@@ -42,7 +42,7 @@ var encoders = sync.Pool{New: func() any { return &encoder{open: -1} }}
 // arbitrary start.
 func newEncoder(clock uint32, c *link) *encoder {
 	e := encoders.Get().(*encoder)
-	e.clock, e.compress, e.headers = clock, c.compress, c.headers()
+	e.clock, e.compress, e.headers = clock, c.compress, headerCodec{}
 	return e
 }
 

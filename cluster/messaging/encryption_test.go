@@ -235,7 +235,7 @@ func TestReload(t *testing.T) {
 	c.ClientSessionCache = tls.NewLRUClientSessionCache(1)
 	for range 2 { // a resumed session would not show its certificate again
 		l := tls.Client(mustDial(t, b.opts.Address), c)
-		h := hello{min: 1, max: 1, cluster: b.id.Load().cluster, host: [16]byte{9}, addr: netip.MustParseAddrPort("127.0.0.1:1")}
+		h := hello{min: minVersion, max: Version, cluster: b.id.Load().cluster, host: [16]byte{9}, addr: netip.MustParseAddrPort("127.0.0.1:1")}
 		if _, err := l.Write(h.append(nil)); err != nil {
 			t.Fatal(err)
 		}

@@ -24,7 +24,6 @@ func sample(r *rand.Rand, size int) message {
 		if r.IntN(2) == 0 {
 			m.trace[r.IntN(16)] = 1
 		}
-		m.notLone = r.IntN(2) == 0
 		if r.IntN(2) == 0 {
 			party := fair.Party{Role: r.Uint32(), Address: r.Uint32(), Conn: r.Uint32() | 1, Shares: uint16(r.Uint32()), Deep: r.IntN(2) == 0}
 			m.tag = fair.Tag{Party: party, Request: r.Uint32()}
@@ -41,17 +40,17 @@ func sample(r *rand.Rand, size int) message {
 }
 
 // form is a way in which a connection carries messages.
-type form struct{ compress, short bool }
+type form struct{ compress bool }
 
-var forms = []form{{false, false}, {true, false}, {false, true}, {true, true}}
+var forms = []form{{false}, {true}}
 
 func (f form) decoder(maxMessage int) *decoder {
-	return &decoder{maxMessage: maxMessage, headers: headerCodec{short: f.short}}
+	return &decoder{maxMessage: maxMessage}
 }
 
 // encoded returns messages in frames.
 func encoded(all []message, f form) []byte {
-	e := &encoder{open: -1, clock: 7, compress: f.compress, headers: headerCodec{short: f.short}}
+	e := &encoder{open: -1, clock: 7, compress: f.compress}
 	for i := range all {
 		m := &all[i]
 		if m.size <= largeMessage {
@@ -125,7 +124,7 @@ func TestFlippedBits(t *testing.T) {
 				t.Fatalf("%+v, bit %d: %v, %v", f, i, got, err)
 			}
 		}
-		e := &encoder{open: -1, compress: f.compress, headers: headerCodec{short: f.short}}
+		e := &encoder{open: -1, compress: f.compress}
 		e.part(&header{size: 100 << 20}, make([]byte, 400))
 		d := f.decoder(128 << 20)
 		if _, err := drain(d, e.bytes(), 1<<20); !errors.Is(err, errMore) || cap(d.large.body) > 1<<20 {
@@ -139,11 +138,11 @@ func TestFlippedBits(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	r := rand.New(rand.NewPCG(5, 6))
 	for _, x := range forms {
-		f.Add(encoded([]message{sample(r, 10), sample(r, 0), sample(r, 300)}, x), x.short)
-		f.Add(encoded([]message{sample(r, largeMessage+10)}, x), x.short)
+		f.Add(encoded([]message{sample(r, 10), sample(r, 0), sample(r, 300)}, x))
+		f.Add(encoded([]message{sample(r, largeMessage+10)}, x))
 	}
-	f.Fuzz(func(t *testing.T, in []byte, short bool) {
-		x := form{short: short}
+	f.Fuzz(func(t *testing.T, in []byte) {
+		var x form
 		d := x.decoder(1 << 20)
 		all, err := drain(d, seal(in), 1000)
 		if err == nil || cap(d.large.body) > 1<<20+maxPayload || cap(d.scratch) > maxPayload {
@@ -173,9 +172,9 @@ func seal(in []byte) []byte {
 
 // FuzzHandshake checks that any input is parsed as a handshake or rejected.
 func FuzzHandshake(f *testing.F) {
-	h := hello{min: 1, max: 1, addr: netip.MustParseAddrPort("127.0.0.1:7000")}
+	h := hello{min: minVersion, max: Version, addr: netip.MustParseAddrPort("127.0.0.1:7000")}
 	f.Add(h.append(nil), true)
-	f.Add((&welcome{version: 1}).append(nil), false)
+	f.Add((&welcome{version: Version}).append(nil), false)
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"), true)
 	f.Fuzz(func(t *testing.T, in []byte, first bool) {
 		if first {

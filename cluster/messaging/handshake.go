@@ -8,11 +8,17 @@ import (
 	"net/netip"
 )
 
-// The supported protocol versions. A connection uses the highest that both sides know. Package feature says what each has added.
+// These are the versions of the protocol that this program speaks. A connection uses the highest that both sides know. A rolling upgrade is
+// offered only from the release before, so each release raises both numbers.
 const (
-	minVersion = 1
-	maxVersion = 5
+	// minVersion is the protocol of release 0.4.0.
+	minVersion = 5
+	// Version adds rankings by more than 256 words, the verb ViewCheck, and the lane to the admin endpoint.
+	Version = 6
 )
+
+// upgradeStep tells the operator what to do about a peer whose protocol is below minVersion.
+const upgradeStep = "upgrade all nodes to Helenus 0.4.0 before any node gets a later version"
 
 // magic begins a handshake in both directions.
 const magic = "HLNS"
@@ -28,7 +34,7 @@ type hello struct {
 	cluster  [16]byte // zero if the sender has no cluster yet
 	host     [16]byte
 	addr     netip.AddrPort // the sender's internode address
-	// name is the checksum of the sender's cluster name (see nameSum). It is 0 if the sender runs an older version that does not send it.
+	// name is the checksum of the sender's cluster name (see nameSum).
 	name uint32
 }
 
@@ -150,7 +156,7 @@ func (v verdict) String() string {
 	case wrongCluster:
 		return "it is of another cluster"
 	case wrongVersion:
-		return "there is no version that both sides know"
+		return "the two nodes are more than one release apart; if it runs 0.3.0 or earlier, " + upgradeStep
 	case refusedHost:
 		return "the host or its address is refused"
 	case notSecure:

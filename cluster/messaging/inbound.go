@@ -114,7 +114,6 @@ func (c *inbound) take(m *message) error {
 	c.count.Processed.add(m.size)
 	c.m.stats.verb(m.verb).received.Add(1)
 	q, read := newRequest(m.costed)
-	q.NotLone = m.notLone
 	q.From, q.Epoch, q.Trace, q.Tag, q.Deadline, q.Body = c.hello.addr, m.epoch, m.trace, m.tag, c.m.began.Add(time.Duration(deadline)), m.body
 	if !m.answer {
 		c.tasks.add(m.verb, task{handler: f, request: q})

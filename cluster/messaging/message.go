@@ -37,13 +37,10 @@ type Message struct {
 	Trace [16]byte
 	// Epoch is the metadata epoch on which the request is based. 0 means the current one.
 	Epoch uint64
-	// Tag names the client's request for which a read is made. Nodes with protocol version 1 do not get it.
+	// Tag names the client's request for which a read is made.
 	Tag fair.Tag
-	// Cost, unless nil, learns what the receiver has read for the request. Nodes with a protocol version below 3 do not report that.
+	// Cost, unless nil, learns what the receiver has read for the request.
 	Cost cost.Sink
-	// NotLone says that a write succeeds only once a second replica has it, or that it has no second replica. Nodes with a protocol version
-	// below 4 neither send nor get it. Only the versions that keep no purge marks use it: they doubt other writes after a loss.
-	NotLone bool
 	// AsGuest sends the request as from a node that has joined no cluster, so that a node of any cluster answers it. The verb must be open
 	// to such nodes, and the caller must want the answer. Each such request opens a connection of its own.
 	AsGuest bool
@@ -51,11 +48,10 @@ type Message struct {
 
 // Request is a Message on the receiving side.
 type Request struct {
-	From    netip.AddrPort // the sender's internode address
-	Epoch   uint64         // the sender's metadata epoch
-	Trace   [16]byte
-	Tag     fair.Tag
-	NotLone bool
+	From  netip.AddrPort // the sender's internode address
+	Epoch uint64         // the sender's metadata epoch
+	Trace [16]byte
+	Tag   fair.Tag
 	// Deadline is the arrival time plus the sender's remaining timeout.
 	Deadline time.Time
 	Body     []byte // the handler may keep it

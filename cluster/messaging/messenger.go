@@ -14,7 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/workers"
 )
@@ -215,7 +214,7 @@ func (m *Messenger) callSelf(msg *Message, done func(reply []byte, err error)) {
 	deadline := now + int64(msg.Timeout)
 	q := &Request{
 		From: m.opts.Address, Epoch: cmp.Or(msg.Epoch, m.epoch()), Trace: msg.Trace, Tag: msg.Tag, Deadline: m.began.Add(time.Duration(deadline)),
-		Body: msg.Body, Cost: msg.Cost, NotLone: msg.NotLone,
+		Body: msg.Body, Cost: msg.Cost,
 	}
 	id, ok := uint64(0), msg.To == [16]byte{} || msg.To == m.id.Load().host
 	if ok {
@@ -315,11 +314,5 @@ func (m *Messenger) Close() error {
 
 // unserved is the answer to a request that has no handler.
 func unserved(v Verb) *Failure {
-	return &Failure{Reason: cql.ReasonUnknown, Text: string(feature.Unserved) + v.String()}
-}
-
-// Lacks reports whether the error of a request for a feature shows that the peer's version is too old for that feature.
-func Lacks(err error, f *feature.Feature) bool {
-	refusal, ok := errors.AsType[*Failure](err)
-	return ok && !feature.Supports(feature.Peer{Refusal: refusal.Text}, f)
+	return &Failure{Reason: cql.ReasonUnknown, Text: string(Unserved) + v.String()}
 }

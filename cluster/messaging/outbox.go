@@ -7,8 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
-	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/internal/longlock"
 )
 
@@ -17,17 +15,11 @@ type link struct {
 	net.Conn
 	// host is the host id that the other end gave in the handshake.
 	host     [16]byte
-	compress bool  // frames may be compressed, in both directions
-	version  uint8 // of the protocol
+	compress bool // frames may be compressed, in both directions
 	// writing is held during a write, because a stateless message may overtake the queue.
 	writing longlock.Mutex
 	// heldSince is the time since which the queue has waited for Options.FlushLog, or 0. overtaking counts the messages that are passing it.
 	heldSince, overtaking atomic.Int64
-}
-
-// headers returns a codec for the link's version of the protocol.
-func (l *link) headers() headerCodec {
-	return headerCodec{short: feature.Supports(feature.Peer{Protocol: l.version}, feature.ShortHeaders)}
 }
 
 // Close closes the connection without TLS's close_notify, which could block.
@@ -171,9 +163,7 @@ func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 		}
 		w.sent.add(o.size)
 		if o.kind == kindRequest {
-			if o.budget = time.Duration(o.deadline - now); c.version < maxVersion {
-				o.reduceFor(feature.Peer{Protocol: c.version})
-			}
+			o.budget = time.Duration(o.deadline - now)
 			s := m.stats.verb(o.verb)
 			s.sent.Add(1)
 			s.queue.Add(now - o.queued)
@@ -193,13 +183,4 @@ func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 	}
 	flush()
 	return w, err
-}
-
-// reduceFor removes those parts of a request's header that a peer with an older protocol cannot read.
-func (o *outgoing) reduceFor(p feature.Peer) {
-	o.notLone = o.notLone && feature.Supports(p, feature.LoneWrites)
-	o.costed = o.costed && feature.Supports(p, feature.RequestCosts)
-	if !feature.Supports(p, feature.RequestTags) {
-		o.tag = fair.Tag{}
-	}
 }

@@ -29,7 +29,7 @@ func TestPeerDoesNotRead(t *testing.T) {
 				return
 			}
 			if _, err := readSigned(c); err == nil {
-				_, _ = c.Write((&welcome{version: 1}).append(nil))
+				_, _ = c.Write((&welcome{version: Version}).append(nil))
 			}
 			defer c.Close()
 		}

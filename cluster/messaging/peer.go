@@ -79,7 +79,7 @@ func (p *peer) call(msg *Message, done func(reply []byte, err error)) {
 	o := outgoing{
 		header: header{
 			kind: kindRequest, verb: msg.Verb, size: len(msg.Body), epoch: cmp.Or(msg.Epoch, p.m.epoch()), trace: msg.Trace, tag: msg.Tag,
-			answer: done != nil, costed: msg.Cost != nil, notLone: msg.NotLone,
+			answer: done != nil, costed: msg.Cost != nil,
 		},
 		body: msg.Body, to: msg.To, queued: now, deadline: now + int64(msg.Timeout),
 	}

@@ -39,7 +39,7 @@ type reader struct {
 }
 
 func (m *Messenger) newReader(c *link) reader {
-	dec := decoder{maxMessage: m.limits.MaxMessage, headers: c.headers()}
+	dec := decoder{maxMessage: m.limits.MaxMessage}
 	return reader{m: m, net: c, dec: dec, buf: make([]byte, minReadBuffer), now: m.clock()}
 }
 

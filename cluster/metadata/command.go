@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/format"
@@ -155,7 +155,7 @@ func (r *refusal) Error() string { return r.text }
 func refuse(format string, args ...any) error { return &refusal{text: fmt.Sprintf(format, args...)} }
 
 func addressTaken(a netip.AddrPort) error {
-	return refuse("%s%v already exists, cancelling join.", feature.AddressTaken, a)
+	return refuse("%s%v already exists, cancelling join.", messaging.AddressTaken, a)
 }
 
 // maxTokens is the greatest num_tokens; Cassandra warns above 256 and has no limit.

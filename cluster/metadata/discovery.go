@@ -70,7 +70,7 @@ type discovery struct {
 	NamedSeeds []netip.AddrPort `json:"named_seeds,omitzero"`
 	// Logins comes together with Complete, and holds the result of Admission.Logins. It is nil from version 0.4.0 and earlier.
 	Logins map[string]string `json:"logins,omitzero"`
-	// Moves says that the node supports the commands that move data.
+	// Moves is always set. Release 0.4.0 moves no data beside a node that leaves it out.
 	Moves      bool   `json:"moves,omitempty"`
 	Generation uint64 `json:"generation,omitempty"`
 	// Format is the newest storage format that the node supports. Releases whose format is 2 or lower do not set it.

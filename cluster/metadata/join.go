@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -98,14 +97,13 @@ func (m *Machine) enter(s *search, c *census) {
 		})
 		return
 	}
-	var old []netip.AddrPort
 	full, unknown := m.opts.StayOutside, false
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
 		if a := c.live[n.ID]; a == nil {
 			unknown = true
-		} else if full = full || a.HasData; !a.Moves {
-			old = append(old, n.Internode)
+		} else if a.HasData {
+			full = true
 		}
 	}
 	named := m.named(c)
@@ -121,13 +119,11 @@ func (m *Machine) enter(s *search, c *census) {
 			r.Bare = full || unknown
 		}
 		m.register(s, c.seed, c.discovery)
-	case len(old) > 0 && (full || replaces):
-		s.done(fmt.Errorf("%v cannot give a new node its share of the data: they run an earlier version, and are to be upgraded first", old))
 	case replaces:
 		m.replace(s, c)
 	// No member that has answered holds data, but some members are silent, so wait for them. The cluster may be new and still starting, in
 	// which case this node needs no bootstrap.
-	case !full && unknown && (s.rounds < patientRounds || len(old) > 0):
+	case !full && unknown && s.rounds < patientRounds:
 		m.again(s)
 	case full || unknown:
 		s.command = &Command{ID: randomUUID(m.env.Rand()), Bootstrap: &Bootstrap{Register: m.opts.Self, Enters: !m.opts.StayOutside}}
@@ -261,7 +257,7 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 			m.notAccepted(s, seed, err)
 		// Retry if the command has to wait, or if another node has this node's address. By the next round, the other node may have moved
 		// to a new address. If it has not moved, the next round reports what the operator must do.
-		case o.Stale, feature.AddressTaken.In(o.Refused):
+		case o.Stale, messaging.AddressTaken.In(o.Refused):
 			level := slog.LevelInfo
 			if b := s.command.Bootstrap; b != nil && b.Unasked != nil { // only an operator may be able to end this wait
 				level = slog.LevelWarn

@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -288,16 +287,6 @@ func (s *Service) Removed(ctx context.Context, peer netip.AddrPort) bool {
 func (s *Service) excludedBy(d *discovery) bool {
 	own := s.State()
 	return d.Cluster != nil && d.Cluster.ID == own.Cluster.ID && d.Generation >= own.Generation && d.Epoch > own.Epoch && !d.has(s.HostID())
-}
-
-// CanMove returns an error if a peer runs a version that would skip the commands of a move.
-func (s *Service) CanMove(peers []netip.AddrPort) error {
-	for _, d := range s.discover(context.Background(), peers) {
-		if !feature.Supports(feature.Peer{Unannounced: !d.Moves}, feature.Moves) {
-			return fmt.Errorf("node %v runs an earlier version that cannot move data: upgrade it first", d.Host)
-		}
-	}
-	return nil
 }
 
 // discover sends a Discover request to each peer, and returns the answers that arrive.

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -62,7 +62,7 @@ func (step *MoveStep) String() string {
 }
 
 // ErrMoving is the refusal of a command that must wait until other moves have ended. Source: StorageService.joinTokenRing.
-var ErrMoving error = &refusal{string(feature.Moving), true}
+var ErrMoving error = &refusal{string(messaging.Moving), true}
 
 // Try returns the outcome that a step would have now, without changing anything. Callers use it to keep steps that would only be refused
 // out of the log.

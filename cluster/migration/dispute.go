@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
@@ -21,11 +21,11 @@ import (
 // report, the operator must choose which cluster's version to keep.
 const disputedAfter = 2
 
-var errDisputed = errors.New(string(feature.Disputed))
+var errDisputed = errors.New(string(messaging.Disputed))
 
 // IsDispute reports whether the problem in a node's status is a disputed row, whose list or counter differs between the clusters. Waiting
 // does not solve that problem: the operator must choose a version.
-func IsDispute(problem string) bool { return feature.Disputed.In(problem) }
+func IsDispute(problem string) bool { return messaging.Disputed.In(problem) }
 
 // This method reports whether reconciling the two rows would overwrite a list or a counter at the origin. The rows must differ.
 func (m *reconciler) disputes(ours, theirs *row.Row) bool {

@@ -38,8 +38,6 @@ func (n *Node) newPeers() *internode.Peers {
 			}
 			if c.State == gossip.RPCReady {
 				n.Clients.CheckNodeEvents()
-			} else if c.State == gossip.Schema || c.State == gossip.SchemaDigest {
-				n.Gossiper.GossipSchema()
 			}
 		},
 	})
@@ -97,7 +95,6 @@ func (n *Node) newPeers() *internode.Peers {
 func (n *Node) peerChanged(e gossip.Event) {
 	assembled := n.stage.reached(stageAssembled)
 	if assembled {
-		n.Gossiper.GossipSchema()
 		n.Clients.PeerChanged(e)
 	}
 	if !e.Up {

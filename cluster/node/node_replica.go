@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/antientropy/hint/hintpart"
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -76,13 +75,6 @@ func (c *replicaCluster) DurableWrites(keyspace string) bool {
 	return k == nil || k.DurableWrites
 }
 
-func (c *replicaCluster) PeersSupport(f *feature.Feature) bool {
-	if f == feature.CarriedCommits {
-		return c.node.Gossiper.TakeCarriedCommits()
-	}
-	return feature.Supports(feature.Peer{NoClockReports: c.node.clock.PeerLacksClockReports()}, f)
-}
-
 func (c *replicaCluster) Nodes() []*ring.Node {
 	s := c.view.Metadata()
 	return sliceutil.Filter(s.Topology.Nodes(), func(x *ring.Node) bool { return !s.IsLost(x.ID) })
@@ -132,7 +124,7 @@ func (n *Node) countOn(ctx context.Context, x *ring.Node) (int64, error) {
 		return n.clock.Count(), nil
 	}
 	answer, err := internode.Call(ctx, n.net, x, messaging.Message{Verb: messaging.ReadClock, Timeout: n.coord.Timeouts().Misc})
-	if err != nil && !messaging.Lacks(err, feature.ClockReports) {
+	if err != nil {
 		return 0, cmp.Or[error](ctx.Err(), &coordinator.ReplicaError{Node: x, Err: err})
 	}
 	count, _ := clock.CountIn(answer)

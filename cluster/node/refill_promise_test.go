@@ -93,13 +93,12 @@ var interludes = map[string]func(*lossStory){
 			s.must(err, vfs.ReplaceFile(disk, "data/"+smallfile.Clock.Name, vfs.Seal(b)))
 		}, s.nodes...)
 	},
-	"older witnesses": (*lossStory).ageWitnesses,
+	"witnesses without marks": (*lossStory).unmarkWitnesses,
+	// The victim's folder records that it has run beside a version without marks.
 	"rolling upgrade": func(s *lossStory) {
-		s.ageWitnesses()
+		s.forgetMarks()
+		s.must(s.victim().events.Note("older peer", 1, schema.UUID{}))
 		s.restart(s.stop, nil, s.victim())
-		time.Sleep(2 * time.Minute)
-		s.restart(s.stop, nil, s.witnesses()...)
-		time.Sleep(time.Duration(s.random.IntN(2)) * 2 * time.Minute)
 	},
 	"backup of all": func(s *lossStory) {
 		b := s.backUpFiles()
@@ -267,11 +266,11 @@ func (s *lossStory) forgetMarks() {
 	}
 }
 
-// ageWitnesses makes the other replicas act as an older version until their next start.
-func (s *lossStory) ageWitnesses() {
+// unmarkWitnesses makes the other replicas answer as nodes without files do, until their next start.
+func (s *lossStory) unmarkWitnesses() {
 	s.forgetMarks()
 	for _, n := range s.witnesses() {
-		n.net.Handle(messaging.KeepsMarks, func(_ *messaging.Request, reply func([]byte, error)) { reply(nil, nil) })
+		n.net.Handle(messaging.KeepsMarks, func(_ *messaging.Request, reply func([]byte, error)) { reply([]byte("false"), nil) })
 	}
 }
 
@@ -381,7 +380,7 @@ func (s *lossStory) judge() {
 	if s.want(false, deletedPartition, deletedRow, deletedCell, expiredCell, unpurged); s.loss == "old copy" {
 		return
 	}
-	if s.interlude != "older witnesses" && !strings.HasSuffix(s.interlude, "upgrade") { // without exact marks, a new row may be set aside too
+	if s.interlude != "witnesses without marks" && !strings.HasSuffix(s.interlude, "upgrade") { // without exact marks, a new row may be set aside too
 		s.want(true, loneNew)
 	}
 	for _, x := range snapshots {

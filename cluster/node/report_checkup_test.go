@@ -99,9 +99,9 @@ func TestCheckupBesideSilentNodes(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		nodes := openRing(t, 3)
 		in := inspectorOf(nodes[0])
-		// The second node answers as the messenger of an earlier version does. The third has no inspector yet.
+		// The second node answers as an earlier version does to a new question. The third has no inspector yet.
 		nodes[1].peers.Late().Handle(messaging.Inspect, func(_ *messaging.Request, reply func([]byte, error)) {
-			reply(nil, &messaging.Failure{Text: "this node does not serve UNKNOWN"})
+			reply(nil, &messaging.Failure{Text: "unknown question"})
 		})
 		awaitCheck(t, in, "nodes", admin.Unknown, nodes[1].self.Internode.String()+" runs an earlier version")
 		awaitCheck(t, in, "nodes", admin.Unknown, nodes[2].self.Internode.String()+" is up, but has not answered")

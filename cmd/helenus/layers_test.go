@@ -20,7 +20,7 @@ const module = "github.com/helenusdb/helenus"
 
 // importedAnywhere lists the helpers that every package may import.
 const importedAnywhere = "cql/errorcount cql/tuning cql/unsynced internal/backoff internal/cgroup internal/dialer internal/immutable internal/invariant internal/longlock " +
-	"cluster/internal/feature internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/redact internal/sliceutil internal/wake internal/keylock internal/throttle " +
+	"internal/cost internal/event internal/fair internal/percore internal/pulse internal/ram internal/redact internal/sliceutil internal/wake internal/keylock internal/throttle " +
 	"internal/binread internal/noeffect internal/shellword internal/vint"
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
@@ -94,7 +94,6 @@ var allowedImports = map[string]string{
 		"cql/server",
 	"cluster/instance/testdb/cqlfiles": "cluster/instance/testdb cql cql/client/remote cql/client/script cql/wire",
 
-	"cluster/internal/feature":   "",
 	"cluster/internal/internode": "cluster/messaging cluster/peers/gossip cluster/requests/coordinator cluster/ring cql",
 	"cluster/internal/lifetime":  "internal/workers",
 	"cluster/internal/localdata": "cluster/admin cluster/admin/system cluster/internal/needs cluster/internal/ringview cluster/metadata " +
@@ -112,13 +111,13 @@ var allowedImports = map[string]string{
 	"cluster/metadata/founding": "cluster/internal/internode cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview " +
 		"cluster/metadata cluster/peers/clock cluster/requests/coordinator cql/schema cql/token storage",
 	"cluster/metadata/schemachange": "cluster/admin cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
-		"cluster/internal/ringview cluster/metadata cluster/migration/migrationbar cluster/peers/clock cluster/peers/health " +
-		"cluster/peers/health/healthpart cluster/requests/coordinator cluster/requests/transaction cluster/ring cql cql/schema storage " +
-		"storage/format",
+		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/migration/migrationbar cluster/peers/clock " +
+		"cluster/peers/health cluster/peers/health/healthpart cluster/requests/coordinator cluster/requests/transaction cluster/ring " +
+		"cql cql/schema storage storage/format",
 
-	"cluster/migration": "cluster/admin cluster/metadata cluster/migration/foreign cluster/migration/origin cluster/ring cql cql/schema " +
-		"cql/token cql/types parser planner planner/exec storage/merge storage/request storage/row storage/smallfile storage/snapshot " +
-		"storage/vfs",
+	"cluster/migration": "cluster/admin cluster/messaging cluster/metadata cluster/migration/foreign cluster/migration/origin " +
+		"cluster/ring cql cql/schema cql/token cql/types parser planner planner/exec storage/merge storage/request storage/row " +
+		"storage/smallfile storage/snapshot storage/vfs",
 	"cluster/migration/foreign": "cluster/admin/system cluster/ring cql/auth cql/portable cql/schema cql/token cql/types storage/commitlog " +
 		"storage/folder storage/offline storage/row storage/snapshot storage/sstable storage/transfer storage/vfs",
 	"cluster/migration/migrationbar": "cluster/admin cluster/internal/needs cluster/internal/ringview cluster/metadata cql cql/schema " +
@@ -151,11 +150,11 @@ var allowedImports = map[string]string{
 	"cluster/peers/gossip": "cluster/messaging",
 	"cluster/peers/gossip/gossippart": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
 		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/clock cluster/peers/gossip " +
-		"cluster/ring cql cql/guardrail cql/schema cql/token storage/format storage/row",
+		"cluster/ring cql cql/guardrail cql/token storage/format storage/row",
 	"cluster/peers/health": "cluster/messaging cluster/metadata cql storage/stall",
-	"cluster/peers/health/healthpart": "cluster/admin/checkup cluster/admin/metrics cluster/internal/internode cluster/internal/lifetime " +
-		"cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/peers/health cluster/requests/coordinator cluster/ring cql " +
-		"cql/schema storage storage/request storage/stall",
+	"cluster/peers/health/healthpart": "cluster/admin/checkup cluster/admin/metrics cluster/internal/internode " +
+		"cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/peers/health " +
+		"cluster/requests/coordinator cluster/ring cql cql/schema storage/request storage/stall",
 	"cluster/peers/seeds": "",
 
 	"cluster/requests/clients": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/internal/loop " +
@@ -197,21 +196,22 @@ var allowedImports = map[string]string{
 		"cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/tables/tableevents cql/schema cql/token",
 	"cluster/tables/tableops": "cluster/admin cluster/admin/checkup cluster/antientropy/refill cluster/antientropy/refill/refillpart " +
 		"cluster/antientropy/repair cluster/feed cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
-		"cluster/internal/ringview cluster/metadata cluster/metadata/schemachange cluster/migration/foreign cluster/migration/migrationbar " +
-		"cluster/peers/clock cluster/peers/gossip/gossippart cluster/requests/coordinator cluster/requests/replica cluster/ring " +
-		"cluster/tables/atrest cluster/tables/tableevents cluster/tables/viewbuild cluster/topology/handover cluster/topology/membership " +
-		"cluster/topology/mover cql/schema cql/token storage storage/archive storage/cdc storage/compaction storage/disks storage/folder " +
-		"storage/format storage/manifest storage/row storage/snapshot storage/sstable storage/table storage/transfer storage/vfs",
+		"cluster/internal/ringview cluster/metadata cluster/metadata/schemachange cluster/migration/foreign " +
+		"cluster/migration/migrationbar cluster/peers/clock cluster/peers/gossip/gossippart cluster/requests/coordinator " +
+		"cluster/requests/replica cluster/ring cluster/tables/atrest cluster/tables/tableevents cluster/tables/viewbuild " +
+		"cluster/topology/handover cluster/topology/membership cluster/topology/mover cql/schema cql/token storage storage/archive " +
+		"storage/cdc storage/compaction storage/disks storage/folder storage/manifest storage/row storage/snapshot storage/sstable " +
+		"storage/table storage/transfer storage/vfs",
 	"cluster/tables/truncation": "cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/migration/migrationbar cluster/requests/coordinator " +
 		"cluster/requests/replica cluster/ring cluster/tables/tableevents cql cql/schema storage storage/manifest",
 	"cluster/tables/viewbuild": "cluster/admin/system cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/peers/clock cluster/requests/proxy cluster/ring cql cql/schema cql/token storage " +
 		"storage/request storage/row",
-	"cluster/tables/viewcheck": "cluster/admin cluster/admin/checkup cluster/admin/metrics cluster/antientropy/refill cluster/internal/feature " +
+	"cluster/tables/viewcheck": "cluster/admin cluster/admin/checkup cluster/admin/metrics cluster/antientropy/refill " +
 		"cluster/internal/internode cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview cluster/messaging " +
-		"cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/tables/tableevents cql cql/schema " +
-		"cql/token storage storage/compaction storage/request storage/row storage/viewdiff",
+		"cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/tables/tableevents cql " +
+		"cql/schema cql/token storage storage/compaction storage/request storage/row storage/viewdiff",
 
 	"cluster/topology/handover": "cluster/admin cluster/antientropy/repair/autorepair cluster/metadata cluster/requests/coordinator " +
 		"cluster/ring cql/schema cql/token storage",

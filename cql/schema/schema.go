@@ -227,7 +227,6 @@ type Snapshot struct {
 
 	byTrait   immutable.Map[trait, tableSet]
 	digest    digest
-	whole     lazy[UUID]
 	described atomic.Pointer[described]
 	printed   sync.Map // from a *Table to its CREATE TABLE, once DESCRIBE TABLE has asked for it
 }

@@ -70,34 +70,3 @@ func (k *Keyspace) restChanges() []Change {
 	all = sliceutil.Append(all, k.Functions, func(f *Function) Change { return &PutFunction{f} })
 	return sliceutil.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
 }
-
-// WholeVersion returns the schema version as earlier releases compute it, which is a single hash over the whole schema. The first call
-// takes time in proportion to the size of the schema. Source: org.apache.cassandra.schema.SchemaKeyspace.calculateSchemaDigest, which
-// hashes other data.
-func (s *Snapshot) WholeVersion() UUID {
-	return s.whole.get(func() UUID {
-		h := md5.New()
-		var buf []byte
-		for _, name := range s.KeyspaceNames() {
-			k := s.Keyspaces.At(name)
-			if !k.agreed() {
-				continue
-			}
-			buf = AppendChange(buf[:0], &PutKeyspace{k.Name, k.DurableWrites, k.Replication})
-			for _, n := range k.TypeNames() {
-				buf = AppendChange(buf, &PutType{k.Types[n]})
-			}
-			for _, t := range k.SortedTables() {
-				buf = AppendChange(buf, &PutTable{t})
-			}
-			for _, f := range k.Functions {
-				buf = AppendChange(buf, &PutFunction{f})
-			}
-			for _, n := range k.NoteChanges() {
-				buf = AppendChange(buf, n)
-			}
-			h.Write(buf)
-		}
-		return nameUUID(h.Sum(nil))
-	})
-}

@@ -91,7 +91,7 @@ func (l *load) transfer(address string) (*fault, error) {
 
 // openBank creates the accounts, unless they exist. An older version could not open the folders afterwards.
 func (w *week) openBank() {
-	if w.load.bank.now().open || w.mixed() || w.downgrades || len(w.running()) < len(w.members) {
+	if w.load.bank.now().open || w.mixed() || len(w.running()) < len(w.members) {
 		return
 	}
 	var inserts strings.Builder

@@ -46,7 +46,7 @@ var sideSteps = []sideStep{
 }
 
 // changesSchema reports whether the schema may change beside a step, which it may not while versions are mixed.
-func changesSchema(k *kind) bool { return k.needs&current != 0 && k.name != "downgrade" }
+func changesSchema(k *kind) bool { return k.needs&current != 0 }
 
 // colleague takes one side step, with a chance and connections of its own.
 type colleague struct {

@@ -34,7 +34,7 @@ type mirror struct {
 
 // openFeed creates the feed, unless it exists. An older version could not open the folders afterwards.
 func (w *week) openFeed() {
-	if w.mirror.stop != nil || w.mixed() || w.downgrades || len(w.running()) < len(w.members) {
+	if w.mirror.stop != nil || w.mixed() || len(w.running()) < len(w.members) {
 		return
 	}
 	tables := "week.plain, week.locks, week.counters"

@@ -41,8 +41,7 @@ var kinds = []kind{
 	{"kill", 5, allUp | sound, (*week).kill},
 	{"restart", 3, allUp, (*week).restart},
 	{"blackout", 2, allUp, (*week).blackout},
-	{"upgrade", 0, allUp, (*week).upgrade},
-	{"downgrade", 1, spare, (*week).downgrade},
+	{"upgrade", 1, allUp, (*week).upgrade},
 
 	{"readdress", 3, calm, (*week).readdress},
 	{"swap", 4, calm, (*week).swap},
@@ -146,7 +145,7 @@ func draw(seed uint64, steps int, withOld bool) plan {
 	return p
 }
 
-var insteadOfOld = map[string]string{"oldring": "ring", "upgrade": "restart", "downgrade": "restart"}
+var insteadOfOld = map[string]string{"oldring": "ring", "upgrade": "restart"}
 
 // without returns the plan with the opening, and without the steps of some kinds.
 func (p plan) without(names []string) plan {

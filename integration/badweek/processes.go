@@ -2,10 +2,8 @@ package main
 
 import (
 	"slices"
-	"strings"
 	"syscall"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -52,10 +50,10 @@ func (w *week) end(n *node, s syscall.Signal) {
 	w.session.forget(n.address)
 }
 
-// start starts members again. A member needs no seeds while the others are where they were, except in the older version.
+// start starts members again. A member needs no seeds while the others are where they were.
 func (w *week) start(nodes ...*node) {
 	for _, n := range nodes {
-		if w.chance(3) && !w.mixed() && len(w.members) > 1 {
+		if w.chance(3) && len(w.members) > 1 {
 			w.launch(n)
 		} else {
 			w.launch(n, seeds(w.members[0])...)
@@ -158,41 +156,4 @@ func (w *week) upgradeAll() {
 		w.upgrade()
 		w.settle()
 	}
-}
-
-// downgrade restarts a node in the older version. That version loses rows to wrong clocks, even to past ones. So
-// after those it must only open the folder and show the rows.
-func (w *week) downgrade() {
-	if !w.load.skewed.Load() {
-		w.startOlder()
-		return
-	}
-	w.correctClocks()
-	w.load.hold(func() {
-		n := w.startOlder()
-		w.settle()
-		for _, h := range w.tables.all() {
-			w.mustShow(n, w.load.consistency(), h.name, h)
-		}
-		w.upgradeAll()
-	})
-}
-
-// startOlder restarts some node in the older version, which may refuse the format of the folder.
-func (w *week) startOlder() *node {
-	n := w.anyNode()
-	if !n.old {
-		n.tool("truncatehints", admin.AddressArguments{}) // as docs/upgrades.md says
-	}
-	w.end(n, syscall.SIGTERM)
-	n.old = true
-	w.launch(n, seeds(w.others(n)...)...)
-	if refusal := w.admit(n); refusal != "" {
-		if !strings.Contains(refusal, "format") {
-			panic(faultf(stuck, "the older version does not start on %v: %s", n, refusal))
-		}
-		n.old = false
-		w.start(n)
-	}
-	return n
 }

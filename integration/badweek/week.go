@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 )
@@ -33,8 +32,6 @@ type week struct {
 	copies map[string]int
 	// wounded says that a node may have lost rows since the last full repair, so no other node must lose any.
 	wounded bool
-	// downgrades says that a later step starts the older version.
-	downgrades bool
 	// folders are older copies of the nodes' folders, and backedUp is what the last backup holds.
 	folders  map[*node]string
 	backedUp *backup
@@ -105,7 +102,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 			if ctx.Err() != nil {
 				return
 			}
-			res.steps, w.downgrades = i+1, slices.ContainsFunc(p[i+1:], func(s step) bool { return s.kind.name == "downgrade" })
+			res.steps = i + 1
 			if w.take(i+1, s); r.events {
 				w.matchEvents()
 			}

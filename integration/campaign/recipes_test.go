@@ -142,9 +142,9 @@ func TestVariablesOfMake(t *testing.T) {
 		want string
 	}{
 		{[]string{"hurried"}, " 300 go|test"},
-		{[]string{"hurried", "SHIFTS=3"}, " 3 go|test"},
+		{[]string{"hurried", "SEEDS=3"}, " 3 go|test"},
 		{[]string{"simulate", "SEEDS=52"}, " 2 go|test"},
-		{[]string{"badweek", "WEEKS=4", "WEEKFLAGS=-replay 'ring:1 join:3'"}, "|-seeds|4|-replay|ring:1 join:3"},
+		{[]string{"badweek", "SEEDS=4", "WEEKFLAGS=-replay 'ring:1 join:3'"}, "|-seeds|4|-replay|ring:1 join:3"},
 		{[]string{"bench-ring", "BENCHFLAGS=-seconds 3"}, "|-ring|-seconds|3|" + s.root + "/bin/helenus"},
 		{[]string{"bench", "NAME=dense"}, "/bin/helenus-guided"},
 		{[]string{"bench"}, "|./bench|" + s.root},

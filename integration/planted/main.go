@@ -51,7 +51,7 @@ var bugs = []bug{
 	{"a vote is answered before it is synced", "cluster/requests/replica/paxos.go", "if a.mustSync(v, q) {", "if a == nil {", replica, "TestSyncedVotes"},
 	{"bound: a restart forgets it", replicaFolder + "bound.go", "b.events.ForgottenBallots()", "int64(0)", replica, "TestTickets"},
 	{"bound: a proposal carries no commit", coordinator + "votes.go", "|| !q.Carries ||", "|| q != nil ||", replica, "TestTickets"},
-	{"bound: a round reads before the last commit is synced", coordinator + "round.go", "r.carries && r.short &&", "r == nil &&", replica, "TestReadBetweenSteps"},
+	{"bound: a round reads before the last commit is synced", coordinator + "round.go", "r.synced && r.short &&", "r == nil &&", replica, "TestReadBetweenSteps"},
 	{"bound: a read overlooks the forgotten promises", replicaFolder + "look.go", "a.bound.inDoubt()", "0", replica, "TestSyncsOfVotes"},
 	{"bound: a recovery stores no promise", replicaFolder + "bound.go", "return r.acceptor.merge(t, key, &paxos.State{Promised: promise})", "return nil", nodes, "TestRecoveryFindsLoneProposal"},
 	{"bound: a recovery skips a node that is down", "cluster/requests/paxos/ballots/recover.go", "Alive(x) {\n\t\t\t\treturn errNotNow", "Alive(x) {\n\t\t\t\tcontinue", nodes, "TestRecoveryFindsLoneProposal"},

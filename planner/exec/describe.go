@@ -63,7 +63,7 @@ func Describe(w Writer, p *planner.DescribePlan, feeds []schema.Description, cur
 	var res Result
 	if o.PageSize > 0 && end-start == o.PageSize {
 		// A full page always gets a paging state, even if the next page will be empty.
-		version := w.SchemaVersion(snap)
+		version := snap.Version
 		res.PagingState = binary.BigEndian.AppendUint32(version[:], uint32(end))
 	}
 	return res, nil
@@ -78,7 +78,7 @@ func describeStart(state []byte, snap *schema.Snapshot, n int) (int, error) {
 	if len(state) != len(version)+4 {
 		return 0, cql.Protocolf("Invalid value for the paging state")
 	}
-	if version = schema.UUID(state); version != snap.Version && version != snap.WholeVersion() {
+	if version = schema.UUID(state); version != snap.Version {
 		return 0, errDescribeChanged
 	}
 	start := binary.BigEndian.Uint32(state[len(version):])

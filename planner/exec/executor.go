@@ -70,17 +70,8 @@ type Deadline interface {
 
 // Peers reports what the other nodes support, which may run older versions of Helenus.
 type Peers interface {
-	// TakeCassandraPages reports whether all other nodes are known to accept paging states in Cassandra's form. This matters because a client
-	// may send its paging state to any node.
-	TakeCassandraPages() bool
-	// TakeShortPages reports whether all other nodes are known to accept the paging states that only a page among tombstones has.
-	TakeShortPages() bool
-	// CheckSearches returns an error for the client if a node can serve neither OR nor a ranking by words.
-	CheckSearches() error
-	// TakeBriefs reports whether all other nodes can serve request.Nearest.Brief, and rank the rows of several partitions in one read.
-	TakeBriefs() bool
-	// TakeManyWords reports whether all other nodes can rank by more than schema.MaxSearchTerms words.
-	TakeManyWords() bool
+	// AreUpgraded reports whether no other node runs the release before, which ranks by at most schema.MaxSearchTerms words.
+	AreUpgraded() bool
 }
 
 // KeySampler learns the partition key of a statement that reads or writes one partition. The key is valid only during the call.

@@ -40,10 +40,9 @@ func newMemory() *memory {
 	return &memory{schema: schema.NewSnapshot(), tables: map[schema.UUID]map[string]*memoryPartition{}, clock: 1764000000_000000}
 }
 
-func (m *memory) Schema() *schema.Snapshot                     { return m.schema }
-func (m *memory) Timestamp(int64) int64                        { m.clock++; return m.clock }
-func (m *memory) SchemaVersion(s *schema.Snapshot) schema.UUID { return s.Version }
-func (m *memory) Describe() ClusterInfo                        { return ClusterInfo{} }
+func (m *memory) Schema() *schema.Snapshot { return m.schema }
+func (m *memory) Timestamp(int64) int64    { m.clock++; return m.clock }
+func (m *memory) Describe() ClusterInfo    { return ClusterInfo{} }
 func (m *memory) TimeUUID() (id schema.UUID) {
 	t := uint64(m.Timestamp(0))*10 + 0x01b21dd213814000
 	binary.BigEndian.PutUint32(id[:], uint32(t))

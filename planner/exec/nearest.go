@@ -50,7 +50,7 @@ func (s *selecting) search(warnings *[]string) error {
 		if err != nil {
 			return err
 		}
-		if w := asked.Words; w != nil && len(w.List) > schema.MaxSearchTerms && s.opts.Peers != nil && !s.opts.Peers.TakeManyWords() {
+		if w := asked.Words; w != nil && len(w.List) > schema.MaxSearchTerms && s.opts.Peers != nil && !s.opts.Peers.AreUpgraded() {
 			w.List = w.List[:schema.MaxSearchTerms]
 			*warnings = append(*warnings, fmt.Sprintf("BM25 uses at most %d different words while a node runs an earlier version", len(w.List)))
 		}
@@ -130,10 +130,10 @@ func (s *selecting) rank(ctx context.Context, x Reader, cl cql.Consistency) erro
 		return cmp.Or(s.env.Partitioner.Token(a).Compare(s.env.Partitioner.Token(b)), bytes.Compare(a, b))
 	})
 	s.beginRows()
-	columns, recent := s.plan.Nearest.Columns, s.opts.Peers == nil || s.opts.Peers.TakeBriefs()
+	columns := s.plan.Nearest.Columns
 	onlyKeys, mark := columns != nil && len(columns) == 0, s.kept.Mark()
 	for try := 0; ; try++ {
-		reads, of := s.searches(recent && try < briefTries && s.wantsBriefs(onlyKeys), recent)
+		reads, of := s.searches(try < briefTries && s.wantsBriefs(onlyKeys))
 		err := s.readTogether(ctx, x, cl, reads, func(i int, it row.Iterator, r *row.Row) error { return s.offer(of[i], it, r) })
 		if err != nil {
 			return err
@@ -181,23 +181,16 @@ func (s *selecting) wantsBriefs(onlyKeys bool) bool {
 	return onlyKeys || s.lists[0].ByWords || s.lists[0].asked.Limit > fewVectors
 }
 
-// searches empties the rankings, and returns their reads with the position of each read's ranking. Unless "together" is set, each partition
-// gets a read of its own.
-func (s *selecting) searches(brief, together bool) (reads []*request.Read, of []int) {
+// searches empties the rankings, and returns their reads with the position of each read's ranking.
+func (s *selecting) searches(brief bool) (reads []*request.Read, of []int) {
 	for i := range s.lists {
 		l := &s.lists[i]
 		if l.best, l.asked.Brief, l.asked.Outdated = nil, brief, 0; l.ByWords && len(l.asked.Words.List) == 0 {
 			continue
 		}
-		keys := [][][]byte{s.read.Keys}
-		if !together && s.read.Keys != nil {
-			keys = slices.Collect(slices.Chunk(s.read.Keys, 1))
-		}
-		for _, keys := range keys {
-			rd := new(s.read)
-			rd.Keys, rd.Nearest, rd.Scratch = keys, l.asked, nil // it keeps its columns, because the reader may refuse to make briefs
-			reads, of = append(reads, rd), append(of, i)
-		}
+		rd := new(s.read)
+		rd.Nearest, rd.Scratch = l.asked, nil // it keeps its columns, because the reader may refuse to make briefs
+		reads, of = append(reads, rd), append(of, i)
 	}
 	return reads, of
 }

@@ -31,7 +31,7 @@ import (
 // manipulated state cannot return other rows. Source: org.apache.cassandra.service.pager.PagingState.
 const pageVersion = 2
 
-// These flags stand for page.short and page.bare. Cassandra's form cannot express them, and earlier versions refuse them.
+// These flags stand for page.short and page.bare. Cassandra's form cannot express them.
 const (
 	pageShort = 4
 	pageBare  = 8

@@ -12,15 +12,6 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// earlierPeers is a cluster with a node that knows only the own form of paging states.
-type earlierPeers struct{}
-
-func (earlierPeers) TakeCassandraPages() bool { return false }
-func (earlierPeers) TakeShortPages() bool     { return false }
-func (earlierPeers) CheckSearches() error     { return nil }
-func (earlierPeers) TakeBriefs() bool         { return false }
-func (earlierPeers) TakeManyWords() bool      { return false }
-
 // pageNode returns a node with a table that needs several pages, and the state after the first of them in the own form.
 func pageNode(t testing.TB) (*testNode, []byte) {
 	n := newTestNode()
@@ -28,11 +19,15 @@ func pageNode(t testing.TB) (*testNode, []byte) {
 		"CREATE TABLE t (k int, c int, v int, s int static, PRIMARY KEY (k, c))",
 		"CREATE TABLE u (k int, c int, v int, s int static, PRIMARY KEY (k, c))",
 		"INSERT INTO t (k, c, v) VALUES (1, 1, 1)", "INSERT INTO t (k, c, v) VALUES (1, 2, 1)", "INSERT INTO t (k, c, v) VALUES (2, 1, 1)")
-	_, _, res, err := n.run("SELECT * FROM t", nil, Options{Consistency: cql.One, PageSize: 1, Peers: earlierPeers{}})
-	if err != nil || !isOwnForm(res.PagingState) {
+	_, _, res, err := n.run("SELECT * FROM t", nil, Options{Consistency: cql.One, PageSize: 1})
+	if err != nil || res.PagingState == nil {
 		t.Fatalf("no second page: %v", err)
 	}
-	return n, res.PagingState
+	p, err := decodePage(res.PagingState, n.Schema().Table("k", "t"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n, p.encode(true)
 }
 
 func isProtocolError(err error) bool {

@@ -189,11 +189,6 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 	if err := s.plan.Check(s.env); err != nil {
 		return res, err
 	}
-	if (s.plan.Where.HasOr() || s.plan.Nearest.ByWords()) && s.opts.Peers != nil {
-		if err := s.opts.Peers.CheckSearches(); err != nil {
-			return res, err
-		}
-	}
 	if s.plan.Nearest != nil {
 		if err := s.search(&res.Warnings); err != nil {
 			return res, err

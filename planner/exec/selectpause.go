@@ -51,10 +51,7 @@ func (s *selecting) canResume(key []byte, clustering [][]byte) bool {
 	}
 	bare := s.within && s.bare
 	// Replicas that search drop a resumed partition without rows, so its static row would be lost.
-	if bare && (len(s.filters) > 0 || s.read.Index != nil) {
-		return false
-	}
-	return !bare && !s.onePage || s.opts.Peers == nil || s.opts.Peers.TakeShortPages()
+	return !bare || (len(s.filters) == 0 && s.read.Index == nil)
 }
 
 // inGroup reports whether further rows of the open group may follow a position.

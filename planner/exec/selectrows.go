@@ -158,7 +158,7 @@ func (s *selecting) stateAt(p page) []byte {
 		p.key = nil
 	}
 	// Cassandra cannot use an encrypted state anyway, so such a state always has Helenus's own form.
-	return p.encode(s.keyMask != nil || s.opts.Peers != nil && !s.opts.Peers.TakeCassandraPages())
+	return p.encode(s.keyMask != nil)
 }
 
 // emit computes a result row from the input values. It sends the row to the client, or keeps it if the result has to be sorted.

@@ -40,9 +40,6 @@ type Writer interface {
 	LatestExpiry() int64
 	// Describe returns the content of DESCRIBE CLUSTER.
 	Describe() ClusterInfo
-	// SchemaVersion returns the version under which clients and other nodes see the given schema. While any node runs an older release,
-	// this is the version that the older release computes.
-	SchemaVersion(*schema.Snapshot) schema.UUID
 }
 
 // UnsyncedWriter is a Writer that can leave the wait for the disk to its caller.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/checkup"
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -50,7 +49,7 @@ type Inspected struct {
 }
 
 // ErrUnknownQuestion answers a question that only a later version knows.
-var ErrUnknownQuestion = errors.New(string(feature.UnknownQuestion))
+var ErrUnknownQuestion = errors.New(string(messaging.UnknownQuestion))
 
 // These are the questions that a messaging.Inspect request can have as its body. The answer is JSON.
 const (
@@ -129,7 +128,7 @@ func askAll[T any](ctx context.Context, in *Inspector, question string, patience
 		asking.Go(func() {
 			answer := new(T)
 			switch body, err := in.ask(ctx, x, question, patience); {
-			case messaging.Lacks(err, feature.Inspections):
+			case messaging.UnknownQuestion.Answers(err):
 				t.silence = admin.EarlierVersion
 			case err != nil || json.Unmarshal(body, answer) != nil:
 				t.silence = admin.NoAnswer

@@ -27,7 +27,6 @@ type Parts struct {
 		GossipValue(node netip.AddrPort, s gossip.State) string
 		Endpoints() []gossip.Endpoint
 		LoadOf(x *ring.Node) int64
-		SchemaVersion(s *schema.Snapshot) schema.UUID
 	}
 	Hints interface {
 		Counts() (kept, sent int64)

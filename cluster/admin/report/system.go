@@ -58,7 +58,7 @@ func (s systemSource) Local() system.Local {
 		Bootstrapped: bootstrapped, Broadcast: s.rep.opts.Self.Internode, Listen: listen, RPC: s.rep.opts.Self.Native,
 		ClusterName: c.Name, DataCenter: s.rep.opts.Self.DC, Rack: s.rep.opts.Self.Rack, GossipGeneration: int32(s.rep.opts.Life.Started().Unix()),
 		HostID: s.rep.opts.Self.ID, Partitioner: c.Partitioner, Tokens: ringview.TokenTexts(s.rep.opts.Partitioner, s.rep.opts.Cluster.InRing()),
-		SchemaVersion: s.rep.opts.Gossiper.SchemaVersion(s.rep.opts.Cluster.Schema()),
+		SchemaVersion: s.rep.opts.Cluster.Schema().Version,
 	}
 }
 
@@ -68,7 +68,7 @@ func (s systemSource) Truncations() map[schema.UUID][]byte {
 
 func (s systemSource) Peers() []system.Peer {
 	st := s.rep.opts.Cluster.State()
-	version := s.rep.opts.Gossiper.SchemaVersion(st.Snapshot)
+	version := st.Snapshot.Version
 	var out []system.Peer
 	for _, x := range st.Topology.Nodes() {
 		// Drivers read this list of peers. It must leave out this node, and any node that has no tokens or no address.

@@ -55,7 +55,7 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 	}
 	all := make([]baselines, len(replies))
 	for i, b := range replies {
-		if json.Unmarshal(b, &all[i]) != nil { // an earlier version sends an empty reply
+		if json.Unmarshal(b, &all[i]) != nil {
 			return
 		}
 	}

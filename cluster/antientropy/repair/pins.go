@@ -132,14 +132,13 @@ func (rt *Retention) FollowGrace(old, next *schema.Snapshot) {
 // open announces an operator's repair to the replicas, and finds out in which tables it must compare all data.
 func (c *repairCommand) open(ctx context.Context, sessions []*repairSession) {
 	replies, err := c.ask(ctx, sessions, opening)
-	all := err != nil || slices.ContainsFunc(replies, func(b []byte) bool { return string(b) == "true" })
 	c.allData = map[schema.UUID]bool{}
 	for _, t := range c.tables {
-		c.allData[t.ID] = all
+		c.allData[t.ID] = err != nil
 	}
 	for _, b := range replies {
 		var tables []schema.UUID
-		_ = json.Unmarshal(b, &tables) // an older version sends no list
+		_ = json.Unmarshal(b, &tables) // the list comes from json.Marshal
 		for _, id := range tables {
 			c.allData[id] = true
 		}

@@ -37,7 +37,7 @@ const (
 	// The state "beginning" opens a scheduled repair. The replica answers with the lowest write timestamp that it has received since the
 	// previous repair (see the type "baselines"). Cassandra has no such state.
 	beginning int32 = 100
-	// The state "opening" opens any other repair. The replica answers with the result of openRepair as JSON. Older versions ignore it.
+	// The state "opening" opens any other repair. The replica answers with the result of openRepair as JSON.
 	opening int32 = 101
 )
 
@@ -54,12 +54,11 @@ type Note struct {
 	Ranges       []token.Range    `json:"ranges"`
 	Begun        time.Time        `json:"begun"`
 	Participants []netip.AddrPort `json:"participants"` // the coordinator first
-	// Took is how long the repair has run so far, measured on the coordinator's monotonic clock. Older versions do not send it.
+	// Took is how long the repair has run so far, measured on the coordinator's monotonic clock.
 	Took time.Duration `json:"took,omitempty"`
 	// Changed lists the tables in which a scheduled repair has compared only the recent changes.
 	Changed []schema.UUID `json:"changed,omitempty"`
-	// ByTable says that the coordinator understands a list of tables as the answer to the state "opening". Older versions expect, and
-	// send, only whether that list has any table.
+	// ByTable is always set. Without it, release 0.4.0 would answer the state "opening" with a boolean instead of a list of tables.
 	ByTable bool `json:"by_table,omitempty"`
 
 	// The field "prepared" is the time at which this replica flushed its memtables for an incremental repair. It comes from the replica's
@@ -90,11 +89,7 @@ func (rs *Service) ServeRepairNote(q *messaging.Request, reply func([]byte, erro
 			case beginning:
 				reply(rs.beginRound(rs.opts.Life, note))
 			case opening:
-				if tables := rs.openRepair(note); note.ByTable {
-					reply(json.Marshal(tables))
-				} else {
-					reply(json.Marshal(len(tables) > 0))
-				}
+				reply(json.Marshal(rs.openRepair(note)))
 			default:
 				reply(nil, rs.TakeRepairNote(rs.opts.Life, note))
 			}

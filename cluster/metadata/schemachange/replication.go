@@ -38,8 +38,6 @@ func (ss *Changer) planReplication(s *metadata.State, c schema.Change) (p replic
 	all := shifts.Nodes(func(x *ring.Shift) []*ring.Node { return slices.Concat(x.Old, x.New) })
 	down := sliceutil.Find(all, func(x *ring.Node) bool { return !ss.opts.Cluster.Alive(x) })
 	switch {
-	case len(all) > 0 && ss.opts.Meta.CanMove(ss.opts.Cluster.LivePeers()) != nil:
-		warn("Some nodes run an earlier version, so no data are moved. Upgrade them, and run nodetool repair --full on each node.")
 	case down == nil:
 		p.spread = len(all) > 0
 	case s.MustSpread(c) || !s.GainersHold(shifts):

@@ -15,11 +15,11 @@ import (
 	"unicode"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration/migrationbar"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
@@ -169,7 +169,7 @@ func (ss *Changer) propose(ctx context.Context, make func(*schema.Snapshot, *sch
 			return schema.Result{}, cql.Serverf("The schema change was not decided: no majority of the nodes that keep the cluster's metadata answered "+
 				"in time. It may still be made. %s", metadata.RecoverAdvice)
 		case o.Stale:
-			moving = feature.Moving.In(o.Refused)
+			moving = messaging.Moving.In(o.Refused)
 			_ = backoff.Sleep(ctx, rand.N(ringview.ChangeAgain))
 			continue
 		case o.Refused != "":

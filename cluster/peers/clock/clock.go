@@ -55,8 +55,6 @@ type Clock struct {
 
 	mu    sync.Mutex // guards the rest, and orders the changes of state
 	peers map[schema.UUID]sample
-	// This set holds the peers that run an older version of Helenus, which does not report its clocks.
-	unreporting map[schema.UUID]bool
 	// This flag is true while this node has peers but has not heard from any of them. The trusted time is then capped at pastEnd plus the
 	// node's uptime.
 	unheard bool
@@ -95,7 +93,7 @@ func New(o Options) *Clock {
 	c := &Clock{now: o.Now, wall: o.Wall, unsaved: make(chan struct{}, 1), unheard: o.Member, slept: suspended()}
 	c.keepsMarks.Store(o.Past.KeepsMarks)
 	c.leavesNoFiles.Store(o.Past.LeavesNoFiles)
-	c.peers, c.unreporting = map[schema.UUID]sample{}, map[schema.UUID]bool{}
+	c.peers = map[schema.UUID]sample{}
 	if c.now == nil {
 		c.now = time.Now
 	}

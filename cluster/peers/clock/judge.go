@@ -59,23 +59,6 @@ func (c *Clock) note(peer schema.UUID, r report, asked time.Time) {
 	at := c.uptimeLocked(now) - blur
 	r.wall, r.own, r.trusted = r.wall-at, r.own-at, r.trusted-at
 	c.peers[peer] = sample{r, blur, at - r.steady}
-	delete(c.unreporting, peer)
-}
-
-// noteUnreporting records that a peer runs an older version, which does not report its clocks.
-func (c *Clock) noteUnreporting(peer schema.UUID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.unreporting[peer] = true
-	delete(c.peers, peer)
-}
-
-// PeerLacksClockReports reports whether any peer runs an older version that does not report its clocks. Such a version orders events by
-// comparing the wall clocks of different nodes.
-func (c *Clock) PeerLacksClockReports() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return len(c.unreporting) > 0
 }
 
 // This method brings the clock up to date, and forgets the nodes that are no longer members. The parameter "heard" is true if a peer has
@@ -84,7 +67,6 @@ func (c *Clock) look(members []schema.UUID, heard bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.peers, func(id schema.UUID, _ sample) bool { return !slices.Contains(members, id) })
-	maps.DeleteFunc(c.unreporting, func(id schema.UUID, _ bool) bool { return !slices.Contains(members, id) })
 	c.unheard = c.unheard && !heard
 	c.lookLocked()
 }

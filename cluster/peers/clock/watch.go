@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/pulse"
@@ -92,9 +91,6 @@ func (w *Watch) ask(peers []Peer, done func()) {
 			if r, ok := decodeReport(b); ok && err == nil && w.Clock.now().Sub(sent) <= lookEvery {
 				w.Clock.note(p.ID, r, sent)
 				heard = true
-			} else if messaging.Lacks(err, feature.ClockReports) {
-				w.Clock.noteUnreporting(p.ID)
-				heard = true
 			}
 			end()
 		})
@@ -103,7 +99,7 @@ func (w *Watch) ask(peers []Peer, done func()) {
 }
 
 // withoutCount is the body of a ReadClock request that does not need the peer's counter. Giving out a value of the counter makes the peer
-// save its clock, which an idle node should not have to do. Older versions ignore the body.
+// save its clock, which an idle node should not have to do.
 var withoutCount = []byte{1}
 
 // Serve answers messaging.ReadClock. It is safe on any goroutine.

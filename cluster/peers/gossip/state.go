@@ -37,13 +37,13 @@ const (
 	SSTableVersions
 	DiskUsage
 	IndexStatus
-	// PagingForms is not empty if the node accepts Cassandra's paging states. It exists only in Helenus, and uses the number of X1.
-	// Further words in it announce later features of reads.
+	// PagingForms tells release 0.4.0 which kinds of read the node serves. It exists only in Helenus, and uses the number of X1.
 	PagingForms
 	// MoveProgress says how far the node has copied the data of a move. It exists only in Helenus, and uses the number of X2.
 	MoveProgress
-	// PaxosForms is not empty if the node accepts proposals that carry a commit. It exists only in Helenus, and uses the number of X3.
-	PaxosForms
+	// Protocol is the node's messaging.Version. It exists only in Helenus, and uses the number of X3. Release 0.4.0 gossips a word in
+	// place of the number, and lets its Paxos proposals carry commits only if the value of each peer is not empty.
+	Protocol
 )
 
 var stateNames = strings.Fields("STATUS LOAD SCHEMA DC RACK RELEASE_VERSION REMOVAL_COORDINATOR INTERNAL_IP RPC_ADDRESS X_11_PADDING " +

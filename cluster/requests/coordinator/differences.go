@@ -74,7 +74,7 @@ func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts [
 		return nil
 	})
 	if err != nil {
-		// The node may run an older version, which does not know the step askAll. The error is therefore marked as errGrown. That makes
+		// A node may have refused because of the size of its answer. The error is therefore marked as errGrown. That makes
 		// the repair try again with fewer rows at a time, and the new attempt may not need askAll.
 		if !isSilent(err) {
 			err = errors.Join(err, errGrown)

@@ -46,7 +46,7 @@ func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 		reply(nil, err)
 		return
 	}
-	m := messaging.Message{Verb: r.verb, Body: body, Timeout: q.Deadline.Sub(c.clock.Now()), Epoch: q.Epoch, NotLone: q.NotLone}
+	m := messaging.Message{Verb: r.verb, Body: body, Timeout: q.Deadline.Sub(c.clock.Now()), Epoch: q.Epoch}
 	for i, s := range r.stops {
 		m.To = s.host
 		c.net.Call(s.addr, m, func(_ []byte, err error) {

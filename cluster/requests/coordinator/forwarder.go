@@ -5,14 +5,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
 // A forwarder is the coordinator's state for a node in another data center. Such a node can forward writes to the other replicas in its
-// data center. The node is used for that only after it has answered a probe, which is an empty Relay request. So a node that is silent, or
-// that runs an older version, gets no writes to forward.
+// data center. The node is used for that only after it has answered a probe, which is an empty Relay request. So a node that is silent
+// gets no writes to forward.
 type forwarder struct {
 	mu sync.Mutex // guards the rest
 	// This flag is set when the node has answered a probe. It is cleared when the node refuses a relayed write or falls silent.
@@ -23,9 +22,8 @@ type forwarder struct {
 }
 
 const (
-	// probeEvery is the pause between two probes of a forwarder that is silent or slow. askOlderPeerEvery is the pause between two probes
-	// of a node that runs an older version.
-	probeEvery, askOlderPeerEvery = time.Second, 10 * time.Second
+	// probeEvery is the pause between two probes of a forwarder that is silent or slow.
+	probeEvery = time.Second
 	// evenTrip is a tolerance for comparing the round trips of the nodes that forward writes. Such a node counts as slow if its round trip
 	// is longer than 1.25 times the shortest round trip, plus evenTrip.
 	evenTrip = 5 * time.Millisecond
@@ -75,9 +73,7 @@ func (c *Coordinator) probe(n *ring.Node, f *forwarder) {
 		return
 	}
 	c.call(n, messaging.Message{Verb: messaging.Relay, Timeout: c.timeouts.Load().Write}, func(_ []byte, err error) {
-		if messaging.Lacks(err, feature.Relays) {
-			f.distrust(begun.Add(askOlderPeerEvery))
-		} else if err == nil {
+		if err == nil {
 			now := c.clock.Now()
 			f.mu.Lock()
 			defer f.mu.Unlock()
@@ -120,11 +116,9 @@ func (f *forwarder) silentSince(at time.Time) bool {
 	return !f.last.After(at)
 }
 
-// This method stops the use of this forwarder until the forwarder has answered a probe. No probe is sent before the given time.
-func (f *forwarder) distrust(until time.Time) {
+// This method stops the use of this forwarder until the forwarder has answered a probe.
+func (f *forwarder) distrust() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.trusted = false; until.After(f.probeAt) {
-		f.probeAt = until
-	}
+	f.trusted = false
 }

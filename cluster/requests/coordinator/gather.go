@@ -233,7 +233,7 @@ func (g *gather) send(ctx context.Context, calls []*call) {
 	for _, local := range [...]bool{false, true} {
 		for _, x := range calls {
 			if g.c.isSelf(x.to) == local {
-				g.c.askParts(ctx, g.p.Epoch, x.to, g.readOf(x), g.kind, func(reply []byte, err error) { g.take(x, reply, err) })
+				g.c.ask(ctx, g.p.Epoch, x.to, g.readOf(x), g.kind, func(reply []byte, err error) { g.take(x, reply, err) })
 			}
 		}
 	}

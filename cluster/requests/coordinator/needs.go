@@ -5,7 +5,6 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
 	"github.com/helenusdb/helenus/cluster/requests/stuck"
@@ -100,8 +99,6 @@ type Cluster interface {
 	Placement(t *schema.Table) *ring.Placement
 	// Fence returns the oldest epoch whose requests the local replica accepts. Older requests were routed by an outdated placement.
 	Fence() uint64
-	// PeersSupport reports whether no peer is known to lack a feature.
-	PeersSupport(*feature.Feature) bool
 }
 
 // Store describes the data of the local replica. Its methods never wait for the disk.

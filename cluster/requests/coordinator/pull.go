@@ -62,7 +62,7 @@ func (c *Coordinator) ScanNode(ctx context.Context, n *ring.Node, t *schema.Tabl
 		rd.Now = c.time.Trusted().Unix()
 		var a *answer.Answer
 		err := waitUntil(ctx, func(done func(error)) {
-			c.askParts(ctx, 0, n, rd, kind, func(b []byte, err error) {
+			c.ask(ctx, 0, n, rd, kind, func(b []byte, err error) {
 				if err == nil {
 					a, err = answer.Decode(b, t)
 				}

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 )
@@ -119,15 +118,9 @@ func (r *relay) answered(reply []byte, err error) {
 }
 
 // This method runs when the forwarder has not accepted the write. It starts the write again for the other replicas of that data center.
-// The forwarder may have refused because it was downgraded to an older version. In that case the write is started again for the forwarder
-// too.
 func (r *relay) refused(err error) {
-	unserved, again := messaging.Lacks(err, feature.Relays), r.w.c.clock.Now()
-	if unserved {
-		again = again.Add(askOlderPeerEvery)
-	}
 	if !errors.Is(err, messaging.ErrOverload) { // a full queue says nothing about the forwarder
-		r.via.distrust(again)
+		r.via.distrust()
 	}
 	r.mu.Lock()
 	defer r.unlock()
@@ -136,7 +129,7 @@ func (r *relay) refused(err error) {
 		switch l := &r.legs[i]; {
 		case l.ended || l.resent:
 			r.giveUpLocked(l)
-		case i == 0 && !unserved:
+		case i == 0:
 			l.relayed = false
 			r.endLocked(l, err)
 		default:
@@ -172,7 +165,7 @@ func (r *relay) overdue() {
 	c := r.w.c
 	silent := r.via.silentSince(r.begun)
 	if silent {
-		r.via.distrust(c.clock.Now())
+		r.via.distrust()
 	}
 	if silent || r.w.awaited() {
 		r.bypass()

@@ -83,13 +83,6 @@ func (n *farNode) start() {
 	})
 }
 
-// rollBack makes the node answer like an earlier version.
-func (n *farNode) rollBack() {
-	n.host.Handle(messaging.Relay, func(_ *messaging.Request, reply func([]byte, error)) {
-		reply(nil, &messaging.Failure{Text: "this node does not serve UNKNOWN"})
-	})
-}
-
 func (r *farRing) decode(b []byte) []request.Mutation {
 	ms, err := request.DecodeMutations(b, func(schema.UUID) *schema.Table { return r.table })
 	if err != nil {
@@ -257,26 +250,6 @@ func TestRelayedFailure(t *testing.T) {
 	}
 }
 
-// TestRelayRolledBack checks that nodes which no longer forward get their writes, and forward again after an upgrade.
-func TestRelayRolledBack(t *testing.T) {
-	r := newFarRing(1, 1, 3)
-	for _, n := range r.nodes[1:] {
-		n.rollBack()
-	}
-	for i := range 20 {
-		if trips, err := r.write(cql.All); err != nil || i > 0 && trips != 1 {
-			t.Errorf("write %d: %v after %d round trips", i, err, trips)
-		}
-	}
-	r.nodes[2].start()
-	r.world.Run(askOlderPeerEvery)
-	r.write(cql.All)
-	r.copies()
-	if _, err := r.write(cql.All); err != nil || r.copies() != 1 {
-		t.Errorf("one upgraded node does not forward to the others: %v", err)
-	}
-}
-
 // TestRelayOnFullLink checks that writes for which no client waits are not sent again only because the link is slow.
 func TestRelayOnFullLink(t *testing.T) {
 	r := newFarRing(1, 1, 3)
@@ -336,8 +309,6 @@ func TestRelayFaults(t *testing.T) {
 					n.host.Pause(time.Duration(random.IntN(3000)) * time.Millisecond)
 				case kind == 2:
 					w.Cut(n.host, r.nodes[random.IntN(len(r.nodes))].host)
-				case kind == 3 && seed%2 == 0:
-					n.rollBack()
 				default:
 					w.Heal()
 				}

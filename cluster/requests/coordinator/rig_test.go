@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -44,7 +43,6 @@ func (r rig) Placement(t *schema.Table) *ring.Placement { return r.Placed(t) }
 func (rig) NewID() schema.UUID                          { return schema.UUID{} }
 func (rig) Table(schema.UUID) *schema.Table             { return nil }
 func (rig) Fence() uint64                               { return 0 }
-func (rig) PeersSupport(*feature.Feature) bool          { return true }
 func (rig) TruncatedAt(schema.UUID) int64               { return 0 }
 func (rig) Purged(*schema.Table) int64                  { return 0 }
 func (rig) Lacks(*request.Read) bool                    { return false }

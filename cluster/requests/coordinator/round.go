@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -44,16 +43,13 @@ type round struct {
 	synced bool
 	// short is the result of isShort for the current ballot.
 	short bool
-	// carries is paxos.Request.Carries for the current ballot.
-	carries bool
 	// last is the promise with the newest commit, and "informed" lists the voters whose promises have that commit.
 	last     *paxos.Reply
 	informed []*ring.Node
 	// looked is set once a serial read has tried the fast path, which reads without a Paxos ballot (see the method "look").
-	looked              bool
-	voterLacksPaxosRead bool // a voter does not know PaxosRead
-	decide              func(a *answer.Answer, ballot int64) (ms []request.Mutation, applied bool, err error)
-	done                func(a *answer.Answer, applied bool, err error)
+	looked bool
+	decide func(a *answer.Answer, ballot int64) (ms []request.Mutation, applied bool, err error)
+	done   func(a *answer.Answer, applied bool, err error)
 
 	deadline time.Time
 	ballot   paxos.Ballot
@@ -131,7 +127,6 @@ func (r *round) begin() {
 	r.ballot = paxos.Ballot{Time: max(r.c.ballotTime(r.rd.Keys[0], r.wanted), r.seen.Load()+1), Node: r.c.author()}
 	r.early, r.wanted = r.wanted != 0, 0
 	r.know(r.ballot.Time)
-	r.carries = r.synced && r.c.cluster.PeersSupport(feature.CarriedCommits)
 	if r.short {
 		r.ask(messaging.PaxosRead, r.question(), r.prepared)
 	} else {
@@ -198,9 +193,6 @@ func (r *round) doubtful(s *votes) error {
 // This method handles a step that did not get a majority. The cause is either a newer ballot, which a retry can beat, or too few answers.
 func (r *round) lost(s *votes) {
 	switch {
-	case s.unserved:
-		r.voterLacksPaxosRead = true
-		r.begin()
 	case s.refused > 0 && r.early && !s.contested: // there is no rival to make way for
 		r.begin()
 	case s.refused > 0:
@@ -242,11 +234,8 @@ func (r *round) prepared(s *votes) {
 		}
 	}
 	if open != nil && open.Accepted.Time > last.Committed.Time && len(open.Proposal) > 0 {
-		// The open change supersedes the accepted copies of the last one. So the last commit goes ahead, unless the proposal carries it.
-		if r.carries || !r.synced {
-			behind = nil
-		}
-		r.repeatCommit(behind, replies, func() { r.finish(open.Proposal) })
+		// The open change supersedes the accepted copies of the last one. So where votes are synced, its proposal carries the last commit.
+		r.finish(open.Proposal)
 		return
 	}
 	if len(behind) == 0 {
@@ -256,7 +245,7 @@ func (r *round) prepared(s *votes) {
 		}
 	}
 	// A voter that has promised without a sync could lose the commit in a power cut, and then answer the read. A repeated commit is synced.
-	if r.carries && r.short && len(last.Update) > 0 {
+	if r.synced && r.short && len(last.Update) > 0 {
 		behind = append(behind, r.informed...)
 	}
 	r.repeatCommit(behind, replies, r.read)
@@ -392,7 +381,6 @@ func (r *round) carryOut(change []byte) {
 	m := r.message(messaging.PaxosCommit, q)
 	wait, writers := m.Timeout, r.writers
 	m.Timeout = r.c.DeliveryTime(wait)
-	m.NotLone = w.notLone(len(r.writers))
 	commitHere := func() error {
 		_, err := r.stepHere(m, q)
 		return err

@@ -1,7 +1,6 @@
 package coordinator
 
 import (
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -10,10 +9,10 @@ import (
 )
 
 // isShort reports whether the round may combine the prepare step with the read, so that each voter sends its rows with its promise. That
-// requires two things. First, all voters must know the verb PaxosRead. Second, a majority of the voters must be enough for a quorum read,
-// which is not the case while data move between nodes or are owed. Source: org.apache.cassandra.service.paxos.PaxosPrepare.
+// requires that a majority of the voters is enough for a quorum read, which is not the case while data move between nodes or are owed.
+// Source: org.apache.cassandra.service.paxos.PaxosPrepare.
 func (r *round) isShort() bool {
-	return !r.unanimous && !r.voterLacksPaxosRead && r.c.cluster.PeersSupport(feature.PaxosRead) && r.p.Other() == nil && !r.isOwed() &&
+	return !r.unanimous && r.p.Other() == nil && !r.isOwed() &&
 		r.p.BlockFor(ring.QuorumOf(r.serial), r.c.self.DC) <= r.electorate.Majority
 }
 

@@ -21,7 +21,7 @@ import (
 //
 // The body of a Survey request begins with a request.RepairState. The fields "rows", "rest", "weight" and "time" follow as uvarints, and
 // then each read with its length. If a read has a timestamp in its field Since, the read is preceded by a length of 0 and by that
-// timestamp as a uvarint. A node that runs an older version fails on such a read.
+// timestamp as a uvarint.
 type survey struct {
 	only request.RepairState
 	asIs bool

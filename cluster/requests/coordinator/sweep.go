@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -47,8 +46,7 @@ type Part struct {
 	Range token.Range
 	// Token, unless nil, replaces Range by a single token.
 	Token *token.Token
-	// Since is a write timestamp. If it is positive, the repair covers only data with this timestamp or a higher one. It must not be set
-	// if a replica runs an older version.
+	// Since is a write timestamp. If it is positive, the repair covers only data with this timestamp or a higher one.
 	Since int64
 	// Among is a function that selects the replicas that take part. If it is nil, all replicas take part.
 	Among func(replicas []*ring.Node) ([]*ring.Node, error)
@@ -77,7 +75,7 @@ const (
 
 // Sweep repairs many ranges with few round trips. It first asks the replicas for checksums, with Survey requests. It then runs Repair on
 // the subranges whose checksums differ. It also runs Repair on the ranges for which it got no checksums, for example because a replica
-// runs an older version.
+// does not answer in time.
 func (c *Coordinator) Sweep(ctx context.Context, what *Sweep) error {
 	s := &sweep{Sweep: *what, c: c, window: newWindow(max(what.Threads, 1), what.Window), open: make([]int, len(what.Parts))}
 	if s.Tally == nil {
@@ -134,8 +132,6 @@ type surveyGroup struct {
 	weight int64
 	// stretches is how many ranges the next Survey request may name.
 	stretches int
-	// noSurveys is set if one of the nodes runs an older version that does not know the Survey request.
-	noSurveys bool
 }
 
 // spawn runs f in a new goroutine. If the sweep's Window is 0, it runs f in the caller's goroutine instead.
@@ -287,7 +283,7 @@ func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
 // This method asks the group's nodes for the checksums of the first ranges in g.left. The result has one list for each node, with an entry
 // for each range. The result is nil if no checksums can be obtained for the first range.
 func (g *surveyGroup) survey(ctx context.Context) [][]profile {
-	for try := 1; !g.noSurveys && len(g.nodes) > 1; try++ {
+	for try := 1; len(g.nodes) > 1; try++ {
 		q := &survey{only: g.Only, rows: surveyRows, rest: g.Rest, weight: g.weight, time: g.c.timeouts.Load().Range / 3}
 		if g.Rest > 0 {
 			q.rows = gentleRows
@@ -304,7 +300,7 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 		if err == nil {
 			return profiles
 		}
-		if g.noSurveys = messaging.Lacks(err, feature.Surveys); !isSilent(err) || try == surveyTries || g.c.sleep(ctx, repairPause) != nil {
+		if !isSilent(err) || try == surveyTries || g.c.sleep(ctx, repairPause) != nil {
 			break
 		}
 	}

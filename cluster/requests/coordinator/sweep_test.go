@@ -116,7 +116,7 @@ func (r *sweptRing) Call(to netip.AddrPort, m messaging.Message, done func([]byt
 		var err error
 		switch {
 		case m.Verb == messaging.Survey && x.noSurveys:
-			err = &messaging.Failure{Text: "this node does not serve UNKNOWN"}
+			err = &messaging.Failure{Text: "the survey has failed"}
 		case m.Verb == messaging.Survey:
 			b, err = Survey(context.Background(), x, m.Body, table, time.Now)
 		case m.Verb == messaging.Compare:
@@ -207,7 +207,7 @@ func (r *sweptRing) expect(replicas []*sweptReplica, model *sweptReplica, partit
 }
 
 // TestSweepFindsAll lets replicas miss a few changes of all kinds, in narrow partitions and in two wide ones. Some replicas
-// are so slow that surveys end early, also inside a partition, and some know no surveys. Some sweeps compare only the
+// are so slow that surveys end early, also inside a partition, and some fail at surveys. Some sweeps compare only the
 // timestamps of the changes. Afterwards each replica must equal a model that has missed nothing.
 func TestSweepFindsAll(t *testing.T) {
 	for seed := range simulator.Seeds(t, 12) {

@@ -191,8 +191,8 @@ func (c *Coordinator) truncating(table schema.UUID, since time.Time) bool {
 			return true
 		}
 	}
-	// The table may also have been emptied without a call of BeginTruncation. That happens in a DROP, and in a TRUNCATE whose coordinator
-	// runs an older version.
+	// The table may also have been emptied without a call of BeginTruncation. That happens in a DROP, and if the first step of a TRUNCATE
+	// was lost.
 	at := c.store.TruncatedAt(table)
 	return at > 0 && c.made().Sub(time.UnixMilli(at)) < c.clock.Now().Sub(since)
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -30,9 +29,8 @@ type votes struct {
 	stop    func()
 	replies []vote // from the voters that agreed
 	// refused is the number of voters that have rejected the step.
-	refused  int
-	silent   int  // voters that did not answer and may have agreed
-	unserved bool // a voter does not know the verb
+	refused int
+	silent  int // voters that did not answer and may have agreed
 	// contested is true if a voter has rejected the step for any other reason than a round that is over.
 	contested bool
 	// held is true if the step should wait for this node's own vote, even when a majority has already agreed. This node's vote carries the
@@ -49,7 +47,7 @@ type vote struct {
 // ask sends a Paxos step to the voters. It calls "next" when a majority has agreed, or when waiting for a majority no longer pays.
 func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: paxos.ElectorateOf(r.rd.Table, r.electorate.ID), Change: change}
-	q.Carries = r.carries
+	q.Carries = r.synced
 	m := r.message(v, q)
 	s := &votes{acks: newCount(r.serial, r.electorate.Majority, len(r.electorate.Voters)), sending: true, next: next}
 	s.held, s.final = v == messaging.PaxosRead && r.digests, v == messaging.PaxosPropose && change != nil
@@ -150,8 +148,6 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	s.held = s.held && !r.c.isSelf(from)
 	switch {
 	case errors.Is(err, messaging.ErrUnreachable):
-	case messaging.Lacks(err, feature.PaxosRead):
-		s.unserved = true
 	// A voter that has not answered may still have agreed. The same holds for a voter that reports an outdated epoch, because a voter
 	// checks the epoch again after voting.
 	case err != nil && isSilent(err):
@@ -186,7 +182,7 @@ func (r *round) judgeAndUnlock(s *votes) {
 			s.send(n)
 		}
 		return
-	case status == Met && (!s.held || s.overdue), status == Failed, len(s.pending) == 0, s.unserved, beaten:
+	case status == Met && (!s.held || s.overdue), status == Failed, len(s.pending) == 0, beaten:
 		next := s.next
 		if s.next = nil; s.stop != nil {
 			s.stop()

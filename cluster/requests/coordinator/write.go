@@ -247,7 +247,6 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	}
 	w.expect(p, cl, live, ms[0].Token)
 	m := messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: c.DeliveryTime(timeout), Epoch: p.Epoch}
-	m.NotLone = w.notLone(len(replicas))
 	if c.replaying {
 		m.Verb = messaging.ReadRepair
 	}
@@ -298,9 +297,6 @@ func (w *writing) expect(p *ring.Placement, cl cql.Consistency, asked []*ring.No
 	w.acks.open(p, cl, dc, asked).joint(p, dc, asked, tok)
 	w.left = len(asked) + 1
 }
-
-// notLone returns the value of messaging.Message.NotLone for the write.
-func (w *writing) notLone(replicas int) bool { return w.acks.Need > 1 || replicas <= 1 }
 
 // send sends the write to one replica, and passes the result to the callback "done". If "done" is nil, the result goes to the method
 // w.end.

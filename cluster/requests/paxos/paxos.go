@@ -125,7 +125,7 @@ type Request struct {
 	// describes what to read instead, and a zero Ballot then asks for no promise.
 	Change []byte
 	// Carries is set by a proposer that sends the last commit with its proposal, to each acceptor that may lack that commit. The promises
-	// for such a proposer need no sync. Earlier versions cannot decode such a request.
+	// for such a proposer need no sync.
 	Carries bool
 	// Committed and Update are the ballot and the change of the commit that a proposal carries. They are zero if it carries none.
 	Committed Ballot

@@ -35,7 +35,7 @@ type Cluster interface {
 	Owes(keyspace string) bool
 	// Remade reports whether a table may have been dropped and created again since the given epoch.
 	Remade(table schema.UUID, epoch uint64) bool
-	// CountOn asks a node for the value of its counter. It returns 0 if that node runs an older version.
+	// CountOn asks a node for the value of its counter.
 	CountOn(ctx context.Context, n *ring.Node) (int64, error)
 }
 

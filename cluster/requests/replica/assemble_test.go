@@ -9,7 +9,6 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
@@ -59,7 +58,6 @@ func (n *node) Placement(*schema.Table) *ring.Placement { return n.placement() }
 func (n *node) HasPeers() bool                          { return len(n.ring.nodes) > 1 }
 func (n *node) HasTransactions() bool                   { return n.ring.lists != nil }
 func (n *node) DurableWrites(string) bool               { return true }
-func (n *node) PeersSupport(*feature.Feature) bool      { return !n.ring.olderPeers }
 
 func (n *node) Fence() uint64 {
 	if n.member == nil {

@@ -98,7 +98,6 @@ func tickets(t *testing.T, seed uint64) (got tally) {
 			w.Cut(a.host, b.host)
 			w.Cut(b.host, a.host)
 		}
-		r.olderPeers = false
 		draw(a, key)
 		r.run(upTo(30 * time.Millisecond))
 		if draw(a, key); random.IntN(2) == 0 {
@@ -112,7 +111,6 @@ func tickets(t *testing.T, seed uint64) (got tally) {
 		r.run(upTo(4 * time.Millisecond))
 		victim.host.Skew(-upTo(skew))
 		victim.reboot()
-		r.olderPeers = random.IntN(3) == 0 // a member of which gossip has not heard counts as an older one
 		r.run(upTo(20 * time.Millisecond))
 		w.Heal()
 		r.run(time.Second)
@@ -157,10 +155,6 @@ func TestSyncsOfVotes(t *testing.T) {
 		}
 		restart(true)
 		expect("a read after an orderly stop", 0, linearizable.Step{Key: other, Read: true})
-		r.olderPeers = true
-		expect("a write beside an older peer", 2, linearizable.Step{Key: key, From: 20, To: 21})
-		expect("the next write beside an older peer", 2, linearizable.Step{Key: key, From: 21, To: 22})
-		r.olderPeers = false
 		restart(false)
 		restart(true)
 		expect("the first read after a crash, which must end the forgotten rounds", 2, linearizable.Step{Key: other, Read: true})
@@ -221,37 +215,34 @@ func TestReadBetweenSteps(t *testing.T) {
 // TestFinishKeepsLastCommit starts from what a power cut can leave: one replica alone has the last commit, and the next proposal. The round
 // that finishes this proposal must bring the commit to a majority too, although it reads other rows.
 func TestFinishKeepsLastCommit(t *testing.T) {
-	for _, olderPeers := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			r, _ := syncingRing(t, 1)
-			defer r.close()
-			r.olderPeers = olderPeers
-			holder, n := r.nodes[0], r.nodes[1]
-			for ticket, verb := range []messaging.Verb{messaging.PaxosCommit, messaging.PaxosPropose} {
-				b, ballot := builderOf(r.table, 1), paxos.Ballot{Time: holder.clock.Timestamp()}
-				b.Row([][]byte{intBytes(ticket)})
-				b.Cell(row.Cell{Column: 3, Value: intBytes(ticket), Timestamp: ballot.Time, Local: row.NoLocal})
-				change := request.EncodeMutations(nil, []request.Mutation{b.Mutation()})
-				_, err := holder.replica.acceptor.step(verb, &paxos.Request{Table: r.table.ID, Key: intBytes(1), Ballot: ballot, Change: change}, ownSync)
-				n.must(err)
-			}
-			r.world.Partition(r.nodes[2].host)
-			other := row.Bound{Values: [][]byte{intBytes(9)}, Inclusive: true}
-			rd := &request.Read{Table: r.table, Keys: [][]byte{intBytes(1)}, Slices: []row.Slice{{Start: other, End: other}}, Now: n.host.Now().Unix()}
-			n.coord.StartCAS(t.Context(), coordinator.Conditional{
-				Placement: n.placement(), Read: rd, Serial: cql.Serial, Commit: cql.One,
-				Decide: func(row.Iterator, int64) ([]request.Mutation, bool, error) { return nil, false, nil },
-			}, func(_ bool, err error) { n.must(err) })
-			r.run(time.Second)
-			r.world.Heal()
-			r.world.Partition(holder.host)
-			next := -1
-			n.drawTicket(1, func(ticket int, _ int64) { next = ticket })
-			if r.run(5 * time.Second); next != 2 {
-				t.Errorf("older peers: %v: ticket %d follows the tickets 0 and 1", olderPeers, next)
-			}
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := syncingRing(t, 1)
+		defer r.close()
+		holder, n := r.nodes[0], r.nodes[1]
+		for ticket, verb := range []messaging.Verb{messaging.PaxosCommit, messaging.PaxosPropose} {
+			b, ballot := builderOf(r.table, 1), paxos.Ballot{Time: holder.clock.Timestamp()}
+			b.Row([][]byte{intBytes(ticket)})
+			b.Cell(row.Cell{Column: 3, Value: intBytes(ticket), Timestamp: ballot.Time, Local: row.NoLocal})
+			change := request.EncodeMutations(nil, []request.Mutation{b.Mutation()})
+			_, err := holder.replica.acceptor.step(verb, &paxos.Request{Table: r.table.ID, Key: intBytes(1), Ballot: ballot, Change: change}, ownSync)
+			n.must(err)
+		}
+		r.world.Partition(r.nodes[2].host)
+		other := row.Bound{Values: [][]byte{intBytes(9)}, Inclusive: true}
+		rd := &request.Read{Table: r.table, Keys: [][]byte{intBytes(1)}, Slices: []row.Slice{{Start: other, End: other}}, Now: n.host.Now().Unix()}
+		n.coord.StartCAS(t.Context(), coordinator.Conditional{
+			Placement: n.placement(), Read: rd, Serial: cql.Serial, Commit: cql.One,
+			Decide: func(row.Iterator, int64) ([]request.Mutation, bool, error) { return nil, false, nil },
+		}, func(_ bool, err error) { n.must(err) })
+		r.run(time.Second)
+		r.world.Heal()
+		r.world.Partition(holder.host)
+		next := -1
+		n.drawTicket(1, func(ticket int, _ int64) { next = ticket })
+		if r.run(5 * time.Second); next != 2 {
+			t.Errorf("ticket %d follows the tickets 0 and 1", next)
+		}
+	})
 }
 
 // TestForgottenPromisesMove checks that a node which takes over from a crashed one keeps the promises that the crash may have erased.

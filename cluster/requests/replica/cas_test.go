@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -51,16 +50,12 @@ func conditional(t *testing.T, seed uint64) (got tally) {
 }
 
 // TestLoneProposals cuts proposers off in the middle of their rounds, so that changes stay behind on single replicas. Reads and
-// conditions that fail must not let such a change return after they have denied it. Some commits are lost too, and in some runs a node
-// has an earlier version.
+// conditions that fail must not let such a change return after they have denied it. Some commits are lost too.
 func TestLoneProposals(t *testing.T) {
 	many(t, 10, func(t *testing.T, seed uint64) (got tally) {
 		r := newSickRing(t, seed, 3+int(seed%2), 3)
 		defer r.close()
 		w, random := r.world, r.world.Rand()
-		if seed%4 == 3 {
-			r.nodes[0].playOlderPeer()
-		}
 		w.Faults.MinDelay, w.Faults.MaxDelay = time.Millisecond, 4*time.Millisecond
 		for _, n := range r.nodes {
 			n.coord.SetTimeouts(coordinator.Timeouts{Read: 30 * time.Millisecond, Write: 30 * time.Millisecond, CAS: 60 * time.Millisecond})
@@ -103,15 +98,6 @@ func TestPlainWriteAtSerial(t *testing.T) {
 			}
 		}
 		r.close()
-	}
-}
-
-// playOlderPeer makes a node refuse the verbs that earlier versions do not know.
-func (n *node) playOlderPeer() {
-	for _, v := range []messaging.Verb{messaging.ReadParts, messaging.PaxosRead} {
-		n.host.Handle(v, func(_ *messaging.Request, reply func([]byte, error)) {
-			reply(nil, &messaging.Failure{Text: "this node does not serve UNKNOWN"})
-		})
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
-	"github.com/helenusdb/helenus/cluster/tables/tableevents"
 	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -29,20 +28,5 @@ func TestCommitOfOlderPeer(t *testing.T) {
 		if s, _, err := a.load(r.table.ID, intBytes(k)); err != nil || len(s.Update) > 0 != (ahead < 0) {
 			t.Errorf("a ballot that is %v ahead: %+v, %v", ahead, s, err)
 		}
-	}
-}
-
-// TestTruncateBesideOlderPeer truncates on a node whose counter leads, as it does after a kill. Ballots must be newer than the
-// truncation, and need not be in the future.
-func TestTruncateBesideOlderPeer(t *testing.T) {
-	r := newRing(t, 1, 1, 1)
-	defer r.close()
-	n := r.nodes[0]
-	now := n.host.Now()
-	r.olderPeers = true
-	n.clock.Pass(now.Add(10 * time.Second).UnixMicro())
-	n.must(n.replica.events.Note(tableevents.Truncated, n.clock.Count()/1000, r.table.ID))
-	if lead := time.UnixMicro(n.replica.acceptor.limitsOf(r.table, intBytes(0)).floor).Sub(now); lead < 0 || lead > 2*time.Millisecond {
-		t.Errorf("ballots must be %v ahead", lead)
 	}
 }

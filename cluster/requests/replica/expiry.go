@@ -1,14 +1,11 @@
 package replica
 
 import (
-	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
 	"github.com/helenusdb/helenus/cluster/tables/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -24,12 +21,9 @@ const (
 )
 
 // limits holds the cutoff times for the Paxos state of a partition. That state holds copies of writes. An old copy could bring a row back
-// after a truncation, or after the row's tombstone was purged. Each field is a ballot time in microseconds. A ballot at or before that
+// after the row's tombstone was purged. Each field is a ballot time in microseconds. A ballot at or before that
 // time counts as too old.
 type limits struct {
-	// This is the time of the table's last truncation. It is set only while a peer runs an older version, whose Paxos rounds can outlast a
-	// TRUNCATE. A late step of such a round is recognized by its ballot, which is older than the truncation.
-	truncated int64
 	// This is the cutoff for committing a change a second time. A change whose ballot is at or before the cutoff is not applied again,
 	// because all replicas already have such old changes.
 	repeat int64
@@ -45,15 +39,9 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	if t == nil {
 		return l
 	}
-	if at := a.r.events.EmptiedAt(t.ID); at > 0 && !a.r.cluster.PeersSupport(feature.RoundsEndAtTruncate) {
-		// The truncation time comes from the node's monotonic counter, which may run ahead of the real time. Ballots must exceed the
-		// truncation time, so they would be pushed into the future too. Convert the value to the node's best estimate of the real time
-		// (see package clock).
-		l.truncated = a.timeOf(at*1000 + 999)
-	}
 	now, purged := a.r.clock.Trusted(), a.purged(t, key)*1e6
-	l.repeat = max(l.truncated, purged)
-	l.open = max(l.truncated, min(purged, now.Add(-roundTime).UnixMicro()))
+	l.repeat = purged
+	l.open = min(purged, now.Add(-roundTime).UnixMicro())
 	l.floor = max(l.open+1, now.Add(-tableevents.PaxosKept).UnixMicro())
 	return l
 }
@@ -134,14 +122,8 @@ func (l limits) reply(done bool, s *paxos.State) *paxos.Reply {
 
 // admit reports whether the change in a commit request is young enough to be applied. Each replica has to check that itself, because the
 // proposer may have learned the change from an acceptor with different cutoff times. Source: PaxosState.commitDirect.
-func (l limits) admit(q *paxos.Request, ms []request.Mutation) bool {
-	if q.Electorate == paxos.Repeated && q.Ballot.Time <= l.repeat {
-		return false
-	}
-	// The timestamps are checked too. A change that another proposer has finished has a new ballot, but keeps the timestamps of its first
-	// ballot.
-	return l.truncated == 0 ||
-		q.Ballot.Time > l.truncated && slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Stats.MaxTimestamp > l.truncated })
+func (l limits) admit(q *paxos.Request) bool {
+	return q.Electorate != paxos.Repeated || q.Ballot.Time > l.repeat
 }
 
 // Obsolete reports whether compaction may drop a row of system.paxos, because no round would learn anything from it.

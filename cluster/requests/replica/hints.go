@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/stuck"
@@ -72,21 +71,13 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 		}
 		to, m.To = heir.Internode, heir.ID
 	}
-	send := func(v messaging.Verb, head int64, then func([]byte, error)) {
-		m.Verb, m.Body = v, request.EncodeMutations(binary.LittleEndian.AppendUint64(nil, uint64(head)), ms)
-		flying.Add(1)
-		e.Env.Call(to, m, func(b []byte, err error) {
-			r.noteDelivery(to, ms, err)
-			then(b, err)
-			flying.Add(-1)
-		})
-	}
-	send(messaging.SiftedHint, age, func(b []byte, err error) {
-		if messaging.Lacks(err, feature.SiftedHints) {
-			send(messaging.Hint, r.clock.Trusted().UnixMilli()-age, done)
-		} else {
-			done(b, err)
-		}
+	m.Verb = messaging.SiftedHint
+	m.Body = request.EncodeMutations(binary.LittleEndian.AppendUint64(nil, uint64(age)), ms)
+	flying.Add(1)
+	e.Env.Call(to, m, func(b []byte, err error) {
+		r.noteDelivery(to, ms, err)
+		done(b, err)
+		flying.Add(-1)
 	})
 }
 
@@ -97,7 +88,7 @@ func (r *Replica) noteDelivery(to netip.AddrPort, ms []request.Mutation, err err
 	switch {
 	case err == nil:
 		r.stuck.Clear(stuck.Hint, ms[0].Table.ID, ms[0].Key)
-	case errors.Is(err, messaging.ErrTooLarge), refused && refusal.Reason == cql.ReasonUnknown && *refusal != *errNotYet && !messaging.Lacks(err, feature.SiftedHints):
+	case errors.Is(err, messaging.ErrTooLarge), refused && refusal.Reason == cql.ReasonUnknown && *refusal != *errNotYet:
 		r.stuck.Note(stuck.Hint, ms[0].Table, ms[0].Key, fmt.Errorf("node %v: %w", to, err))
 	}
 }
@@ -141,19 +132,6 @@ func (r *Replica) takeHint(q *messaging.Request) (unsynced.Sync, error) {
 		return nil, errNotYet
 	}
 	return r.applyHint(ms, age)
-}
-
-// takeLegacyHint applies a hint from a node that runs an older version. Such a node does not remove outdated mutations. So this node
-// removes them, and has to compare times from the two nodes' clocks to do so.
-func (r *Replica) takeLegacyHint(q *messaging.Request) (unsynced.Sync, error) {
-	made, ms, err := r.decodeHint(q.Body)
-	if err != nil {
-		return nil, err
-	}
-	r.replaying.RLock()
-	defer r.replaying.RUnlock()
-	age := r.clock.Trusted().UnixMilli() - made
-	return r.applyHint(r.sift(ms, made, age), age)
 }
 
 // applyHint writes the mutations of a hint, which belong to one partition. The hint's age is given in milliseconds.

@@ -130,7 +130,7 @@ func (a *acceptor) step(v messaging.Verb, q *paxos.Request, need syncNeed) (*pax
 		if ms, err = r.decode(q.Change); err != nil {
 			return nil, err
 		}
-		if !limits.admit(q, ms) {
+		if !limits.admit(q) {
 			ms, q = nil, &paxos.Request{Table: q.Table, Key: q.Key, Ballot: q.Ballot}
 		}
 	}

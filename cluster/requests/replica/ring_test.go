@@ -56,7 +56,6 @@ type testRing struct {
 	// keep is transaction.Options.Keep.
 	keep       time.Duration
 	hintless   bool // nodes keep no hints
-	olderPeers bool // coordinators take the others for an earlier version
 	tombstones reading.TombstoneLimits
 	// getsSick says that the faults of this run include sick nodes. syncVotes is Options.SyncConditionalWrites.
 	getsSick, syncVotes bool

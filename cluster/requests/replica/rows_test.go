@@ -64,9 +64,6 @@ func rows(t *testing.T, seed uint64) (got tally) {
 	r := newSickRing(t, seed, 3+2*int(seed%3), 1+int(seed/3%3))
 	w := r.world
 	random := w.Rand()
-	if seed%4 == 3 {
-		r.nodes[0].playOlderPeer()
-	}
 	w.Faults.Drop, w.Faults.Duplicate = random.Float64()*0.05, random.Float64()*0.05
 	parts := make([]*partition, partitionsAll)
 	for i := range parts {

@@ -67,17 +67,13 @@ func (r *Replica) Serve(p Peers) {
 			reply(b, cmp.Or(err, r.current(q)))
 		})
 	}
-	handleHint := func(v messaging.Verb, take func(q *messaging.Request) (unsynced.Sync, error)) {
-		spawn(v, func(q *messaging.Request, reply func([]byte, error)) {
-			s, err := take(q)
-			unsynced.Then(s, cmp.Or(err, r.current(q)), func(err error) { reply(nil, err) })
-		})
-	}
 	r.serveVotes(p)
 	p.Net.Handle(messaging.Write, r.serveWrite(p, ""))
 	p.Net.Handle(messaging.ReadRepair, r.serveWrite(p, stuck.BatchOrRepair))
-	handleHint(messaging.Hint, r.takeLegacyHint)
-	handleHint(messaging.SiftedHint, r.takeHint)
+	spawn(messaging.SiftedHint, func(q *messaging.Request, reply func([]byte, error)) {
+		s, err := r.takeHint(q)
+		unsynced.Then(s, cmp.Or(err, r.current(q)), func(err error) { reply(nil, err) })
+	})
 	handle(messaging.BatchStore, func(q *messaging.Request) ([]byte, error) {
 		if len(q.Body) < len(schema.UUID{}) {
 			return nil, errEmpty

@@ -22,7 +22,6 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
-	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -331,35 +330,5 @@ func TestSlowReplicaIsBypassed(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-// TestContention lets three coordinators change one register as fast as they can. The short rounds must get no fewer changes
-// through than the long ones.
-func TestContention(t *testing.T) {
-	harness.Tier2(t)
-	var applied [2]int
-	for i, olderPeers := range []bool{true, false} {
-		for seed := range uint64(3) {
-			r := newRing(t, seed, 3, 3)
-			r.olderPeers = olderPeers
-			for _, n := range r.nodes {
-				var again func(from int)
-				again = func(from int) {
-					n.step(linearizable.Step{Key: string(intBytes(0)), From: from, To: from + 1}, func(out linearizable.Result, _ error) {
-						if out.Applied {
-							applied[i], out.Value = applied[i]+1, from+1
-						}
-						n.host.AfterFunc(0, func() { again(out.Value) })
-					})
-				}
-				again(0)
-			}
-			r.world.Run(time.Second)
-			r.close()
-		}
-	}
-	if t.Logf("%d changes by long rounds, %d by short ones", applied[0], applied[1]); applied[1] < applied[0] {
-		t.Error("the short rounds are worse")
 	}
 }

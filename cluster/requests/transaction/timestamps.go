@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
-	"slices"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -66,9 +64,6 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 				now = max(now, min(c.reply.beat, x.ballot.Time-1)+1)
 			}
 			then(now)
-		// A voter that runs an earlier version cannot report its highest timestamp, so the ballot's time is used as the timestamp.
-		case slices.ContainsFunc(p.calls, func(c *call) bool { return messaging.Lacks(c.err, feature.NewestTimestamps) }):
-			then(x.ballot.Time)
 		default:
 			r.release()
 			x.pause(cmp.Or(p.failure(), errSilent))

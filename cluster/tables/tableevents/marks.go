@@ -100,10 +100,7 @@ func (g *Log) cover(table schema.UUID) error {
 	return g.storeMark(table, max(highest, now))
 }
 
-// NoteOlderPeer records that another node runs a version which keeps no purge marks.
-func (g *Log) NoteOlderPeer() error { return g.Note(olderPeer, 1, schema.UUID{}) }
-
-// HadOlderPeer is true between NoteOlderPeer and EndOlderPeers. The marks prove nothing in that time.
+// HadOlderPeer reports whether an earlier release has recorded a peer without purge marks. The marks then prove nothing until EndOlderPeers.
 func (f Records) HadOlderPeer() bool { return f[olderPeer].Has(schema.UUID{}) }
 
 // EndOlderPeers must be called when all nodes keep purge marks. It raises the marks above all that older versions may have purged.

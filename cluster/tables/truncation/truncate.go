@@ -116,7 +116,6 @@ func (tr *Truncator) TruncateAll(t *schema.Table, timeout time.Duration) error {
 		body := binary.BigEndian.AppendUint64(append([]byte{s}, t.ID[:]...), uint64(at))
 		return all(messaging.TruncateStep, body, func() error { return tr.truncationStep(landing, body, view.Epoch) })
 	}
-	// A node that runs an earlier version does not know the steps before and after the truncation. It truncates without those steps.
 	begun := step(truncationBegins)
 	err := errors.New("earlier writes got no answer in time")
 	if !errors.Is(begun, context.DeadlineExceeded) {

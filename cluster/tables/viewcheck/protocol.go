@@ -6,7 +6,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -127,7 +126,7 @@ func (c *Checker) send(ctx context.Context, to *ring.Node, o order) (r result, e
 	switch {
 	case err == nil:
 		err = json.Unmarshal(body, &r)
-	case !feature.Supports(feature.Peer{Refusal: messaging.FailureOf(err).Text}, feature.ViewChecks):
+	case messaging.Unserved.Answers(err):
 		err = errors.New("it runs an earlier version")
 	}
 	return r, err

@@ -192,9 +192,6 @@ func (mb *Service) beginStep(ctx context.Context, step *metadata.MoveStep) error
 
 // tryStep proposes a step once. The result "again" is true if the step has to wait for another move or a cleanup.
 func (mb *Service) tryStep(ctx context.Context, step *metadata.MoveStep) (again bool, err error) {
-	if err := mb.opts.Meta.CanMove(mb.opts.Cluster.LivePeers()); err != nil {
-		return false, admin.Failed("%v", err)
-	}
 	o := mb.opts.Cluster.Metadata().Try(step)
 	if o.Refused == "" {
 		o, err = mb.proposeStep(ctx, step)

@@ -101,13 +101,7 @@ func (c *Cluster) noteBackup(ctx context.Context, s Store, m *Manifest) error {
 			}
 		}
 	}
-	return c.each(func(_ int, n *node) error {
-		err := n.Call(ctx, admin.NoteBackupVerb.Name, note, nil)
-		if err != nil && len(note.Partial) > 0 { // version 0.2.0 refuses that field, but must still record the key
-			err = n.Call(ctx, admin.NoteBackupVerb.Name, admin.BackupNote{Key: note.Key}, nil)
-		}
-		return err
-	})
+	return c.each(func(_ int, n *node) error { return n.Call(ctx, admin.NoteBackupVerb.Name, note, nil) })
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
@@ -139,7 +133,7 @@ func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, r
 		} else if !before.same(after, m.Keyspaces) || (errors.Is(err, errNotHeld) || errors.Is(err, errLacking)) && try < snapshotTries-1 {
 			err = nil
 		} else if err == nil {
-			m.notePartial(ctx, c)
+			m.notePartial(c)
 			if err = m.noteLacks(c); err == nil {
 				err = announce(ctx, s, m)
 			}
@@ -179,7 +173,7 @@ func plan(ctx context.Context, c *Cluster, o *Options) (*Manifest, error) {
 	if err := m.noteLacks(c); err != nil {
 		return nil, err
 	}
-	if m.notePartial(ctx, c); c.hasAll() {
+	if m.notePartial(c); c.hasAll() {
 		return m, nil
 	}
 	for _, name := range m.Keyspaces {
@@ -212,7 +206,7 @@ func (c *Cluster) snapshot(ctx context.Context, m *Manifest) error {
 	lists := make([]admin.SSTables, len(c.nodes))
 	if err := c.each(func(i int, n *node) (err error) {
 		if err = n.Call(ctx, admin.SnapshotVerb.Name, admin.SnapshotArguments{Tag: m.tag(), Keyspaces: m.Keyspaces, TTL: int64(snapshotTTL.Seconds())}, nil); err == nil {
-			lists[i], err = n.inventory(ctx, m, tables)
+			err = n.Call(ctx, admin.SnapshotSSTablesVerb.Name, admin.Tag{Tag: m.tag()}, &lists[i])
 		}
 		return err
 	}); err != nil {

@@ -13,7 +13,7 @@ import (
 const holdTime = time.Minute
 
 // hold asks the nodes not to clear the snapshot of a backup, and keeps renewing that request until release is called. It is safe to call
-// release more than once. Errors are ignored, because a node that runs an older version does not know the request. That is safe: if the
+// release more than once. Errors are ignored. That is safe: if the
 // snapshot is cleared, the backup fails, and never completes with a file missing.
 func (c *Cluster) hold(ctx context.Context, m *Manifest) (release func()) {
 	tell := func(n *node, d time.Duration) {

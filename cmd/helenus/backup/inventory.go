@@ -2,11 +2,9 @@ package backup
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -18,36 +16,6 @@ import (
 
 // errLacking is wrapped by the error for a snapshot or a backup that does not have all its tables or SSTables.
 var errLacking = errors.New("is incomplete")
-
-// inventory asks a node which tables and SSTables its snapshot for the backup contains.
-func (n *node) inventory(ctx context.Context, m *Manifest, tables []*schema.Table) (list admin.SSTables, err error) {
-	if err = n.Call(ctx, admin.SnapshotSSTablesVerb.Name, admin.Tag{Tag: m.tag()}, &list); err != nil || list.Tables != nil {
-		return list, err
-	}
-	// A node that runs an older version reports no inventory, but only the files that it finds. Files could be missing from that answer if
-	// the snapshot was being cleared. Such a node deletes a snapshot's manifest before the other files. So if the node still lists the
-	// snapshot now, its earlier answer was complete.
-	var all admin.Snapshots
-	if err := n.Call(ctx, admin.ListSnapshotsVerb.Name, admin.Nothing{}, &all); err != nil {
-		return list, err
-	}
-	whole, names := map[[2]string]bool{}, map[schema.UUID][]string{}
-	for _, s := range all.Snapshots {
-		if s.Tag == m.tag() {
-			// The node spells the keyspace like its folder, which may differ in case.
-			whole[[2]string{strings.ToLower(s.Keyspace), s.Table}] = true
-		}
-	}
-	for _, x := range list.SSTables {
-		names[x.TableID] = append(names[x.TableID], x.Name)
-	}
-	for _, t := range tables {
-		if whole[[2]string{strings.ToLower(t.Keyspace), t.Name}] {
-			list.Tables = append(list.Tables, admin.TableContent{TableID: t.ID, SSTables: names[t.ID]})
-		}
-	}
-	return list, nil
-}
 
 // This method adds to the manifest the SSTables that one node has for the given tables. Keyspace and table names are taken from the schema
 // and not from the folders. On a disk that ignores case, a folder may keep the upper and lower case of a dropped keyspace that had the

@@ -3,7 +3,6 @@ package nodetool
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -334,14 +333,7 @@ func garbage(ctx context.Context, c *call) error {
 		return fmt.Errorf("No enum constant org.apache.cassandra.schema.CompactionParams.TombstoneOption.%s", g)
 	}
 	a := admin.RewriteArguments{Names: c.names(), Rewrite: admin.Rewrite{Jobs: int(n), Cells: g == "CELL", Alone: g == "NONE"}}
-	err = act(ctx, c, admin.GarbageCollectVerb, a)
-	if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindArgument && a.Alone { // an older node refuses that argument
-		a.Alone = false
-		if err = act(ctx, c, admin.GarbageCollectVerb, a); err == nil {
-			c.caution(admin.Warned{Warning: "the node has an older version, in which -g NONE acts as -g ROW"})
-		}
-	}
-	return err
+	return act(ctx, c, admin.GarbageCollectVerb, a)
 }
 
 func verify(ctx context.Context, c *call) error {

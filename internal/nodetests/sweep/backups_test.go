@@ -1,25 +1,18 @@
 package sweep
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/helenusdb/helenus/cmd/helenus/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/backup/objectstore"
-	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -118,33 +111,6 @@ func TestBackups(t *testing.T) {
 			if out := p.toolOn(p.first, "listsnapshots"); !strings.Contains(out, "no snapshots") {
 				t.Error(out)
 			}
-		},
-		"a node of an earlier version holds nothing and has no inventory": func(t *testing.T, p *play, _ *actor) {
-			clearing := sync.OnceFunc(func() { _ = vfs.RemoveAll(p.first.disk, s.tableDir+"/snapshots") }) // a failure shows below
-			lists := 0
-			proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: p.first.run.AdminAddress()})
-			earlier := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				if r.URL.Path == "/v1/holdsnapshot" {
-					r.URL.Path += "-unknown"
-				}
-				if r.URL.Path != "/v1/snapshotsstables" {
-					proxy.ServeHTTP(w, r)
-					return
-				}
-				lists++
-				clearing()
-				answer := httptest.NewRecorder()
-				proxy.ServeHTTP(answer, r)
-				_, _ = w.Write(bytes.Replace(answer.Body.Bytes(), []byte(`"tables"`), []byte(`"unknown"`), 1))
-			}))
-			defer earlier.Close()
-			c, err := backup.Connect(t.Context(), []string{earlier.Listener.Addr().String()}, nodetool.Access{}, false)
-			p.must(err)
-			m, err := backup.Create(t.Context(), c, p.store, backup.Options{Name: "b", Report: quietReport()})
-			if p.must(err); lists != 2 || !slices.Contains(m.Keyspaces, "ks") {
-				t.Errorf("%d snapshots of %v", lists, m.Keyspaces)
-			}
-			p.restores(m, all)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -5,14 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
-	"github.com/helenusdb/helenus/cluster/internal/feature"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
@@ -20,7 +18,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/tables/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/row"
@@ -63,33 +60,17 @@ func (rf *Service) ServeKeepsMarks(_ *messaging.Request, reply func([]byte, erro
 	}
 }
 
-// keepsMarks asks whether another node records its purges, and whether its version is too old for that.
-func (rf *Service) keepsMarks(ctx context.Context, x *ring.Node) (keeps, older bool, err error) {
+// keepsMarks asks whether another node records its purges.
+func (rf *Service) keepsMarks(ctx context.Context, x *ring.Node) (bool, error) {
 	answer, err := internode.Call(ctx, rf.opts.Net, x, messaging.Message{Verb: messaging.KeepsMarks, Timeout: rf.opts.Coordinator.Timeouts().Read})
-	if err != nil && !messaging.Lacks(err, feature.PurgeMarks) {
-		return false, false, err
-	}
-	return string(answer) == "true", len(answer) == 0, nil
+	return string(answer) == "true", err
 }
 
-// outlastOlderPeers raises the marks when the last node of an older version is upgraded or gone. Until then, such a node can purge the
-// tombstone of any row that this node has.
-func (rf *Service) outlastOlderPeers() {
-	open := sliceutil.Filter(rf.opts.Cluster.Nodes(), func(x *ring.Node) bool { return x.ID != rf.opts.Self.ID })
-	for pause := (backoff.Pause{First: time.Second, Most: time.Minute}); backoff.Sleep(rf.opts.Life, pause.Next()) == nil; {
-		open = slices.DeleteFunc(open, func(x *ring.Node) bool {
-			if x = rf.opts.Cluster.Metadata().Node(x.ID); x == nil || !rf.opts.Cluster.Alive(x) {
-				return x == nil
-			}
-			_, older, err := rf.keepsMarks(rf.opts.Life, x)
-			if older {
-				_ = rf.opts.Events.NoteOlderPeer() // the record holds in memory, and the next round writes it again
-			}
-			return err == nil && !older
-		})
-		if len(open) == 0 && rf.opts.Events.EndOlderPeers(sliceutil.Filter(rf.opts.Engine.Tables(), hasMark)) == nil {
-			return
-		}
+// endOlderPeers raises the marks if the folder records that this node has run beside a version without marks. Such a node could purge the
+// tombstone of any row that this node has. If the marks cannot be stored, the record stays until the next start.
+func (rf *Service) endOlderPeers() {
+	if err := rf.opts.Events.EndOlderPeers(sliceutil.Filter(rf.opts.Engine.Tables(), hasMark)); err != nil {
+		rf.opts.Log.Warn("Cannot record what an earlier version may have purged", slog.Any("reason", err))
 	}
 }
 
@@ -115,7 +96,7 @@ func (rf *Service) testify(ctx context.Context, t *schema.Table, sources []*ring
 			incomplete = append(incomplete, common(x)...)
 		case ring.Has(sources, x.ID):
 			theirs, err := peer.Ask(ctx, x)
-			keeps, _, failed := rf.keepsMarks(ctx, x)
+			keeps, failed := rf.keepsMarks(ctx, x)
 			if err = cmp.Or(err, failed); err != nil {
 				return refill.Testimony{}, fmt.Errorf("%v: %w", x.Internode, err)
 			}

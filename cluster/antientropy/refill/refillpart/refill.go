@@ -239,7 +239,7 @@ func (rf *Service) StartRefills() {
 		rf.opts.Log.Warn("Cannot record the node's first start", slog.Any("reason", err))
 	}
 	rf.opts.Life.Go(rf.keepPaxosSmall)
-	rf.opts.Life.Go(rf.outlastOlderPeers)
+	rf.endOlderPeers()
 	// Fetch the other nodes' records of truncations, drops and repairs. A node that was down needs the repair times to replay its batch
 	// log, and a new node needs the truncations.
 	rf.opts.Life.Go(func() {

@@ -4,14 +4,12 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"strings"
-	"sync/atomic"
+	"strconv"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/feature"
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/peers/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/row"
@@ -47,84 +45,30 @@ func (gs *Gossiper) anyPeerTells(matches func(netVersion string) bool) bool {
 	})
 }
 
-// TakeCassandraPages implements exec.Peers. It reports whether all peers accept paging states in Cassandra's format.
-func (gs *Gossiper) TakeCassandraPages() bool {
-	return gs.allAnnounce(feature.CassandraPages, gossip.PagingForms, &gs.pagesKnown)
+// gossipVersions publishes which protocol this node speaks. Release 0.4.0 also looks for the words in gossip.PagingForms. Without
+// them, it would refuse OR and BM25, and issue paging states that Cassandra does not know.
+func (gs *Gossiper) gossipVersions() {
+	gs.opts.Peers.Gossip.Set(gossip.Protocol, strconv.Itoa(messaging.Version))
+	gs.opts.Peers.Gossip.Set(gossip.PagingForms, "cassandra searches short briefs")
 }
 
-// TakeCarriedCommits reports whether all peers have feature.CarriedCommits.
-func (gs *Gossiper) TakeCarriedCommits() bool {
-	return gs.allAnnounce(feature.CarriedCommits, gossip.PaxosForms, &gs.commitsKnown)
-}
-
-// allAnnounce reports whether all peers announce a feature by a gossip state. A positive result holds for a second from the time in
-// "confirmed", so that not every request has to check all nodes.
-func (gs *Gossiper) allAnnounce(f *feature.Feature, by gossip.State, confirmed *atomic.Int64) bool {
+// AreUpgraded implements exec.Peers. A node of which nothing has been heard does not count, because no read is sent to it.
+func (gs *Gossiper) AreUpgraded() bool {
 	if gs.opts.Peers == nil {
 		return true
-	}
-	now := time.Since(gs.opts.Life.Started())
-	if known := time.Duration(confirmed.Load()); known != 0 && now-known < time.Second {
-		return true
-	}
-	s := gs.opts.Meta.State()
-	if slices.ContainsFunc(s.Topology.Nodes(), func(x *ring.Node) bool {
-		peer := feature.Peer{Unannounced: gs.GossipValue(x.Internode, by) == ""}
-		return x.ID != gs.opts.Self.ID && !s.IsLost(x.ID) && !feature.Supports(peer, f)
-	}) {
-		return false
-	}
-	confirmed.Store(int64(now))
-	return true
-}
-
-// shortPagesWord announces feature.ShortPages in the state gossip.PagingForms.
-const shortPagesWord = "short"
-
-// TakeShortPages implements exec.Peers. A node of which nothing has been heard does not count, because it is down.
-func (gs *Gossiper) TakeShortPages() bool {
-	return gs.lacking(feature.ShortPages, shortPagesWord) == nil
-}
-
-// lacking returns a peer that has been heard of and does not announce a feature by a word in the state gossip.PagingForms, or nil.
-func (gs *Gossiper) lacking(f *feature.Feature, word string) *ring.Node {
-	if gs.opts.Peers == nil {
-		return nil
 	}
 	s := gs.opts.Meta.State()
 	for _, x := range s.Topology.Nodes() {
-		heard := gs.GossipValue(x.Internode, gossip.NetVersion) != ""
-		peer := feature.Peer{Unannounced: heard && !strings.Contains(gs.GossipValue(x.Internode, gossip.PagingForms), word)}
-		if x.ID != gs.opts.Self.ID && !s.IsLost(x.ID) && !feature.Supports(peer, f) {
-			return x
+		if x.ID == gs.opts.Self.ID || s.IsLost(x.ID) || gs.GossipValue(x.Internode, gossip.NetVersion) == "" {
+			continue
+		}
+		version, err := strconv.Atoi(gs.GossipValue(x.Internode, gossip.Protocol))
+		if err != nil || version < messaging.Version {
+			return false
 		}
 	}
-	return nil
+	return true
 }
-
-// searchesWord announces feature.Searches in the state gossip.PagingForms.
-const searchesWord = "searches"
-
-// CheckSearches implements exec.Peers. A node of which nothing has been heard does not count, because no read is sent to it.
-func (gs *Gossiper) CheckSearches() error {
-	if x := gs.lacking(feature.Searches, searchesWord); x != nil {
-		return cql.Invalidf("All nodes must know OR and BM25 before they are used, but node %v runs an earlier version of Helenus: upgrade it first",
-			x.Internode.Addr())
-	}
-	return nil
-}
-
-// briefsWord announces feature.Briefs in the state gossip.PagingForms.
-const briefsWord = "briefs"
-
-// TakeBriefs implements exec.Peers. A node of which nothing has been heard does not count, because no read is sent to it.
-func (gs *Gossiper) TakeBriefs() bool { return gs.lacking(feature.Briefs, briefsWord) == nil }
-
-// manyWordsWord announces feature.ManyWords in the state gossip.PagingForms.
-const manyWordsWord = "manywords"
-
-// TakeManyWords implements exec.Peers. A node of which nothing has been heard does not count, because no read is sent to it.
-func (gs *Gossiper) TakeManyWords() bool { return gs.lacking(feature.ManyWords, manyWordsWord) == nil }
 
 // AllowLateExpiry enables expiry times after 2038 for the cluster, unless this node runs in the mode CASSANDRA_4. If that is not possible
 // yet, it keeps trying in the background.

@@ -60,9 +60,6 @@ type Gossiper struct {
 	// readiness guards the last values of ServeClients and StepAside, and is held while their result is published.
 	readiness      longlock.Mutex
 	serving, aside bool
-	// These are the times at which TakeCassandraPages and TakeCarriedCommits last found their features on all peers. The times are counted
-	// from the node's start. 0 means that no check has succeeded yet.
-	pagesKnown, commitsKnown atomic.Int64
 }
 
 // ExchangeDisks gossips how full this node's disk is. It returns a function that reports the state of the fullest disk among the replicas
@@ -168,8 +165,7 @@ const hiddenTokens = "<hidden>"
 // GossipStates publishes this node's gossip state.
 func (gs *Gossiper) GossipStates() {
 	gs.GossipSchema()
-	gs.opts.Peers.Gossip.Set(gossip.PagingForms, "cassandra "+searchesWord+" "+shortPagesWord+" "+briefsWord+" "+manyWordsWord)
-	gs.opts.Peers.Gossip.Set(gossip.PaxosForms, "carried")
+	gs.gossipVersions()
 	for state, text := range gs.localGossipState() {
 		if state != gossip.Schema {
 			gs.opts.Peers.Gossip.Set(state, text)

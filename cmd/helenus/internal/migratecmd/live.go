@@ -174,14 +174,8 @@ func (f *liveFlags) run(ctx context.Context, c *nodetool.Client, out io.Writer, 
 	if err := c.Call(ctx, admin.MigrationStepVerb.Name, f.step, &res); err != nil {
 		return err
 	}
-	if f.step.Step == "switch" && !res.Audited {
-		res.Notes = append(res.Notes, "Warning: the node runs an older version, which cannot tell whether the copy is exact.")
-	}
-	if f.step.FromSnapshots {
+	if f.step.FromSnapshots && len(res.Notes) > 0 {
 		last := len(res.Notes) - 1
-		if last < 0 {
-			return errors.New("this node runs an earlier version of Helenus, and copies by CQL: upgrade all nodes, and repeat this step")
-		}
 		res.Notes, done = res.Notes[:last], res.Notes[last]
 	} else if f.detach {
 		done = "The nodes are at work: see helenus migrate status"

@@ -9,12 +9,9 @@ import (
 	"github.com/helenusdb/helenus/internal/fair"
 )
 
-// headerCodec writes or reads the headers of one frame. A short header gives most fields as the difference from the last message that had
+// headerCodec writes or reads the headers of one frame. A header gives most fields as the difference from the last message that had
 // the field, because the messages of a frame are much alike. Each frame begins with all fields at zero, so it can be decoded alone.
 type headerCodec struct {
-	// short is set if the connection's version has feature.ShortHeaders. Otherwise the headers have their fixed form.
-	short bool
-
 	size      int
 	verb      Verb
 	id, epoch uint64
@@ -23,9 +20,9 @@ type headerCodec struct {
 }
 
 // reset begins a frame.
-func (c *headerCodec) reset() { *c = headerCodec{short: c.short} }
+func (c *headerCodec) reset() { *c = headerCodec{} }
 
-// append appends a header. In the short form, each number is a varint, and Δ marks a signed difference.
+// append appends a header. Each number is a varint, and Δ marks a signed difference.
 //
 //	u8 kind                                                        of every message
 //	size, and of a request also verb and epoch                     unless the kind has the flag "repeats"
@@ -34,9 +31,6 @@ func (c *headerCodec) reset() { *c = headerCodec{short: c.short} }
 //	Δ role, Δ address, Δ connection, Δ request, 2 × shares + deep  of a request that has a tag
 //	each cost.Kind                                                 of a reply that has a cost
 func (c *headerCodec) append(dst []byte, h *header) []byte {
-	if !c.short {
-		return h.appendFixed(dst)
-	}
 	k, request := h.flags(), h.kind == kindRequest
 	if h.size == c.size && (!request || h.verb == c.verb && h.epoch == c.epoch) {
 		dst = append(dst, k|repeats)
@@ -75,9 +69,6 @@ func appendChange(dst []byte, last *uint32, next uint32) []byte {
 
 // parse reads the header at the start of b, which is not empty, and returns its size.
 func (c *headerCodec) parse(h *header, b []byte) (n int, err error) {
-	if !c.short {
-		return h.parseFixed(b)
-	}
 	k, in := b[0], binread.Reader{B: b[1:]}
 	if err := h.setFlags(k &^ repeats); err != nil {
 		return 0, err

@@ -1,6 +1,9 @@
-package feature
+package messaging
 
-import "strings"
+import (
+	"errors"
+	"strings"
+)
 
 // Phrase is the part of a refusal by which other nodes recognize it. Released versions send these refusals without a code, and compare
 // their words. So the words are part of the internode protocol, and must not change. A new refusal gets a code instead.
@@ -22,4 +25,10 @@ func (p Phrase) In(refusal string) bool {
 		return strings.HasSuffix(refusal, string(p))
 	}
 	return strings.HasPrefix(refusal, string(p))
+}
+
+// Answers reports whether err is a peer's refusal that has the phrase.
+func (p Phrase) Answers(err error) bool {
+	refusal, ok := errors.AsType[*Failure](err)
+	return ok && p.In(refusal.Text)
 }

@@ -15,23 +15,20 @@ import (
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
-// TestHeaderBytes holds both forms of a header to the bytes that DESIGN.md describes, because released versions expect them.
+// TestHeaderBytes holds a header to the bytes that DESIGN.md describes, because released versions expect them.
 func TestHeaderBytes(t *testing.T) {
 	write := header{answer: true, verb: Write, size: 130, id: 3<<slotBits | 2, epoch: 7, budget: 100 * time.Microsecond}
 	next := write
 	next.id, next.budget = 4<<slotBits|1, 101*time.Microsecond
 	ack := header{kind: kindReply, id: write.id}
 	for _, x := range []struct {
-		short   bool
 		headers []header
 		want    string
 	}{
-		{false, []header{write}, "82000000 04 0200300000000000 2800 0700000000000000 64000000"},
-		{false, []header{ack}, "00000000 01 0200300000000000"},
-		{true, []header{write, next}, "04 8201 28 07 06 04 c801  84 02 01 02"},
-		{true, []header{ack}, "81 06 04"},
+		{[]header{write, next}, "04 8201 28 07 06 04 c801  84 02 01 02"},
+		{[]header{ack}, "81 06 04"},
 	} {
-		c, got := headerCodec{short: x.short}, []byte(nil)
+		c, got := headerCodec{}, []byte(nil)
 		for i := range x.headers {
 			got = c.append(got, &x.headers[i])
 		}
@@ -41,11 +38,22 @@ func TestHeaderBytes(t *testing.T) {
 	}
 }
 
+// TestUnusedFlag parses a write as release 0.4.0 sends it, with the bit 0x40.
+func TestUnusedFlag(t *testing.T) {
+	in := []byte{0x44, 0x82, 0x01, 0x28, 0x07, 0x06, 0x04, 0xc8, 0x01}
+	want := header{answer: true, verb: Write, size: 130, id: 3<<slotBits | 2, epoch: 7, budget: 100 * time.Microsecond}
+	var got header
+	n, err := new(headerCodec).parse(&got, in)
+	if err != nil || n != len(in) || got != want {
+		t.Errorf("%d bytes are %+v, %v", n, got, err)
+	}
+}
+
 // TestFramesStandAlone checks that a frame is the same whatever was sent before it, so that one message reveals nothing of earlier frames.
 func TestFramesStandAlone(t *testing.T) {
 	m := sample(rand.New(rand.NewPCG(7, 8)), 1000)
 	clear(m.body[100:])
-	e := &encoder{open: -1, compress: true, headers: headerCodec{short: true}}
+	e := &encoder{open: -1, compress: true}
 	e.message(&m.header, m.body)
 	first := bytes.Clone(e.bytes())
 	e.message(&m.header, m.body)
@@ -83,7 +91,7 @@ func TestBadShortHeaders(t *testing.T) {
 		in := make([]byte, frameHeader)
 		putFrameHeader(in, len(payload), x.raw, x.whole)
 		in = binary.LittleEndian.AppendUint32(append(in, payload...), crc32c(payload))
-		d := form{short: true}.decoder(2 << 20)
+		d := form{}.decoder(2 << 20)
 		got, err := drain(d, in, len(in))
 		if !errors.Is(err, errCorrupt) || !strings.Contains(err.Error(), x.want) || len(got) > 0 || cap(d.scratch) > maxPayload {
 			t.Errorf("%s: %d messages, %v", x.name, len(got), err)
@@ -91,9 +99,10 @@ func TestBadShortHeaders(t *testing.T) {
 	}
 }
 
-// TestHeadersFollowVersion lets a peer of the last version with fixed headers, and one of the first with short ones, call and be called.
-func TestHeadersFollowVersion(t *testing.T) {
-	for version, f := range map[uint8]form{4: {}, 5: {short: true}} {
+// TestSupportedVersions lets a peer of each supported version call and be called.
+func TestSupportedVersions(t *testing.T) {
+	var f form
+	for _, version := range []uint8{minVersion, Version} {
 		harness.Bubble(t, func(t *testing.T) {
 			must := func(_ any, err error) {
 				t.Helper()

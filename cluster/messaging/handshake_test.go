@@ -1,0 +1,70 @@
+package messaging
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
+)
+
+// TestOlderReleaseIsRefused plays a node of release 0.3.0, which speaks the versions 1 to 4. Whichever side connects, the error must name
+// the step that the operator has to take.
+func TestOlderReleaseIsRefused(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		const step = "upgrade all nodes to Helenus 0.4.0"
+		m, l := node(t, nil, nil), listen(t)
+		defer l.Close()
+		address := netip.MustParseAddrPort(l.Addr().String())
+		failed := make(chan error, 1)
+
+		go func() {
+			_, err := m.dial(address, Small)
+			failed <- err
+		}()
+		called, err := l.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer called.Close()
+		b, err := readSigned(called)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if h, err := parseHello(b); err != nil || agree(1, 4, h.min, h.max) != 0 {
+			t.Fatalf("release 0.3.0 would accept %+v, %v", h, err)
+		}
+		if _, err := called.Write((&welcome{verdict: wrongVersion}).append(nil)); err != nil {
+			t.Fatal(err)
+		}
+		if err := <-failed; err == nil || !strings.Contains(err.Error(), step) {
+			t.Errorf("calling the older node: %v", err)
+		}
+
+		calling := mustDial(t, address)
+		defer calling.Close()
+		accepted, err := l.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer accepted.Close()
+		go func() {
+			_, err := m.receiveHello(accepted)
+			failed <- err
+		}()
+		h := hello{min: 1, max: 4, lane: Small, cluster: m.id.Load().cluster, host: [16]byte{7}, addr: address}
+		if _, err := calling.Write(h.append(nil)); err != nil {
+			t.Fatal(err)
+		}
+		b, err = readSigned(calling)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if w, err := parseWelcome(b); err != nil || w.verdict != wrongVersion {
+			t.Errorf("the older node gets %+v, %v", w, err)
+		}
+		if err := <-failed; err == nil || !strings.Contains(err.Error(), address.String()+" runs Helenus 0.3.0 or earlier: "+step) {
+			t.Errorf("called by the older node: %v", err)
+		}
+	})
+}
