@@ -36,7 +36,7 @@ type outgoing struct {
 	body []byte
 	// This field holds the host id of the intended receiver, or zero if any host will do.
 	to [16]byte
-	// queued is in nanoseconds since the messenger's start. A reply that waits behind others has it only if its verb is stateless.
+	// queued is in nanoseconds since the messenger's start.
 	queued int64
 	// deadline is the time after which nobody waits for the message, in nanoseconds since the messenger's start.
 	deadline int64

@@ -13,16 +13,13 @@ func (c *inbound) answer(id uint64, read *cost.Tally, body []byte, err error) {
 	// A small answer is queued without releasing c.mu in between. All cores that serve the peer contend for that lock, so it is taken only
 	// once.
 	small := err == nil && len(body) <= min(largeMessage, c.m.limits.MaxMessage)
+	now := c.m.clock()
 	c.mu.Lock()
 	s, ok := c.served.take(id)
 	if ok {
 		c.room.give(s.cost)
 	}
 	if ok && small {
-		var now int64
-		if len(c.replies.queue) == 0 || s.verb.trait().stateless { // so a burst reads the clock once
-			now = c.m.clock()
-		}
 		c.sendLocked(new(c.outgoing(&s, read, body, now)))
 	}
 	c.mu.Unlock()

@@ -116,8 +116,7 @@ func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consiste
 	// A serial read needs a Paxos round even if there is only one replica. That replica may have accepted a proposal, and not have applied
 	// it yet.
 	local = p.AsksOne(cl, c.self.DC) && (!serial || isAlone(p))
-	var one [1][]*ring.Node // saves the read of one partition an allocation
-	for _, replicas := range c.replicaSetsIn(one[:0], p, rd) {
+	for _, replicas := range c.ReplicaSets(p, rd) {
 		if serial {
 			err = c.canAgree(replicas, cl)
 		} else if short := p.Sufficient(cl, c.self.DC, replicas, c.alive); short != nil {
@@ -132,12 +131,7 @@ func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consiste
 }
 
 // ReplicaSets returns the replica sets of the partitions or token ranges that a read covers.
-func (c *Coordinator) ReplicaSets(p *ring.Placement, rd *request.Read) [][]*ring.Node {
-	return c.replicaSetsIn(nil, p, rd)
-}
-
-// replicaSetsIn is ReplicaSets, and may use the memory of the empty slice "groups".
-func (c *Coordinator) replicaSetsIn(groups [][]*ring.Node, p *ring.Placement, rd *request.Read) [][]*ring.Node {
+func (c *Coordinator) ReplicaSets(p *ring.Placement, rd *request.Read) (groups [][]*ring.Node) {
 	if len(p.Sets()) == 1 || rd.Keys == nil && rd.Range.Start.Open && rd.Range.End.Open {
 		return p.Sets()
 	}

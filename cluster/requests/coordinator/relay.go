@@ -55,7 +55,7 @@ type leg struct {
 // forwards. The method reorders the slice "nodes", and may use the spare capacity of m.Body. The parameter "flying" is the counter of
 // running writes that Depart has returned. Each request is added to that counter.
 func (w *writing) spread(nodes []*ring.Node, m messaging.Message, flying *atomic.Int64) {
-	c, now := w.c, w.c.clock.Now()
+	c := w.c
 	for len(nodes) > 0 {
 		dc, n := nodes[0].DC, 1
 		for i := 1; i < len(nodes) && dc != c.self.DC; i++ {
@@ -68,7 +68,7 @@ func (w *writing) spread(nodes []*ring.Node, m messaging.Message, flying *atomic
 			m.Body = slices.Clip(m.Body)
 		} else {
 			for _, x := range nodes[:n] {
-				w.sendSince(now, x, m, flying, nil)
+				w.send(x, m, flying, nil)
 			}
 		}
 		nodes = nodes[n:]

@@ -301,11 +301,7 @@ func (w *writing) expect(p *ring.Placement, cl cql.Consistency, asked []*ring.No
 // send sends the write to one replica, and passes the result to the callback "done". If "done" is nil, the result goes to the method
 // w.end.
 func (w *writing) send(n *ring.Node, m messaging.Message, flying *atomic.Int64, done func(error)) {
-	w.sendSince(w.c.clock.Now(), n, m, flying, done)
-}
-
-// sendSince is send for a caller that has read the clock for several replicas.
-func (w *writing) sendSince(begun time.Time, n *ring.Node, m messaging.Message, flying *atomic.Int64, done func(error)) {
+	begun := w.c.clock.Now()
 	flying.Add(1)
 	w.c.call(n, m, func(_ []byte, err error) {
 		if w.c.speeds.add(n, w.c.clock.Now().Sub(begun), err); done != nil {
