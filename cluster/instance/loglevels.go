@@ -81,7 +81,8 @@ func (l *logLevels) set(logger, level string) error {
 // cassandraPackages maps Helenus packages to the Cassandra package names that operators use.
 var cassandraPackages = map[string]string{
 	"cluster/node": "service", "cluster/admin/report": "service", "cluster/antientropy/hint/hintpart": "service",
-	"cluster/antientropy/refill/refillpart": "service", "cluster/antientropy/repair": "service", "cluster/feed/feedpart": "service",
+	"cluster/antientropy/refill/refillpart": "service", "cluster/antientropy/repair/repairpart": "service",
+	"cluster/feed/feedpart":     "service",
 	"cluster/metadata/founding": "service", "cluster/metadata/schemachange": "service", "cluster/peers/clock/clockpart": "service",
 	"cluster/peers/gossip/gossippart": "service", "cluster/peers/health/healthpart": "service", "cluster/requests/clients": "service",
 	"cluster/requests/coordinator": "service", "cluster/requests/paxos/ballots": "service", "cluster/requests/proxy": "service",

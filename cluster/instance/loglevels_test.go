@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/antientropy/repair"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/node"
 	"github.com/helenusdb/helenus/cluster/requests/paxos/ballots"
 )
@@ -70,7 +70,7 @@ func TestTooManyLoggers(t *testing.T) {
 
 // TestPartsLogAsService checks that one logger of nodetool setlogginglevel covers a node and its parts.
 func TestPartsLogAsService(t *testing.T) {
-	for _, f := range []any{node.Open, repair.New, ballots.New} {
+	for _, f := range []any{node.Open, repairpart.New, ballots.New} {
 		if got := loggerOf(reflect.ValueOf(f).Pointer()); got != "org.apache.cassandra.service" {
 			t.Errorf("a %T logs as %s", f, got)
 		}

@@ -21,7 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/antientropy/hint/hintpart"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill/refillpart"
-	"github.com/helenusdb/helenus/cluster/antientropy/repair"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/feed/feedpart"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
@@ -93,7 +93,7 @@ type Node struct {
 	// These fields are set at stageJoined.
 	self      *ring.Node // the node as it was when it started; ringview.View.InRing has the current record
 	view      *ringview.View
-	retention *repair.Retention
+	retention *repairpart.Retention
 	salvager  *refillpart.Salvager
 	Clocks    *clockpart.Service
 
@@ -108,7 +108,7 @@ type Node struct {
 	runner        *transaction.Runner
 	ballots       *ballots.Fetcher
 	bar           *migrationbar.Bar
-	importRepairs *repair.ImportRepairs
+	importRepairs *repairpart.ImportRepairs
 	transactions  *transactionpart.Host
 	generated     *system.Tables // the system tables whose rows are computed on each read
 	Proxy         *proxy.Proxy
@@ -124,7 +124,7 @@ type Node struct {
 	Members       *membership.Service
 	Founding      *founding.Service
 	Refills       *refillpart.Service
-	Repairs       *repair.Service
+	Repairs       *repairpart.Service
 	Tables        *tableops.Service
 	Settings      *settingsService
 	Reporter      *report.Reporter

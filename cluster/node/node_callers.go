@@ -4,7 +4,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/report"
 	"github.com/helenusdb/helenus/cluster/admin/sampling"
-	"github.com/helenusdb/helenus/cluster/antientropy/repair"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
@@ -96,7 +96,7 @@ func (n *Node) AdminParts() admin.Parts {
 		admin.Meter(n.Reporter),
 		admin.Mover(n.Members),
 		admin.Repairer(struct {
-			*repair.Service
+			*repairpart.Service
 			admin.Schemer
 		}{n.Repairs, n.view}),
 		admin.Reporter(struct {

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin/sampling"
 	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill/refillpart"
-	"github.com/helenusdb/helenus/cluster/antientropy/repair"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/feed/feedpart"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
@@ -77,7 +77,7 @@ func (n *Node) assembleView(s *metadata.State) (err error) {
 	if err != nil {
 		return err
 	}
-	n.retention = repair.NewRetention(repair.RetentionOptions{
+	n.retention = repairpart.NewRetention(repairpart.RetentionOptions{
 		Self: n.self, Cluster: n.view, Peers: n.peers, Clock: n.clock, Dir: n.opts.Dir,
 		FS: n.opts.FS, Partitioner: n.opts.Partitioner, PurgeByTime: n.opts.purgesByTime(),
 	})
@@ -168,13 +168,13 @@ func (n *Node) assembleUpkeep() {
 		Life: n.life, Self: n.self, Cluster: n.view, Engine: n.engine, Replica: n.replica, Coordinator: n.coord,
 		Events: n.events, JoinWithoutData: n.opts.peers().JoinWithoutData, Log: n.opts.Log, Partitioner: n.opts.Partitioner,
 	})
-	n.Repairs = repair.New(repair.Options{
+	n.Repairs = repairpart.New(repairpart.Options{
 		Life: n.life, Self: n.self, Cluster: n.view, Meta: n.meta, Net: n.net, Clock: n.clock, UUIDs: n.uuids, Engine: n.engine,
 		Store: n.store, Replica: n.replica, Coordinator: n.coord, Events: n.events, Ballots: n.ballots, Proxy: n.Proxy,
 		Retention: n.retention, Dir: n.opts.Dir, FS: n.opts.FS, Settings: n.settings,
 		Log: n.opts.Log, Partitioner: n.opts.Partitioner, SweepWindow: n.opts.sweepWindow(),
 	})
-	n.importRepairs = repair.NewImportRepairs(n.Repairs)
+	n.importRepairs = repairpart.NewImportRepairs(n.Repairs)
 	whole := func(w stream.Want) error { return n.Refills.CheckNoGaps(w) }
 	n.Members = membership.New(membership.Options{
 		Life: n.life, Self: n.self, Cluster: n.view, Meta: n.meta, AskToSync: n.Repairs.AskToSync, Peers: n.peers, Clock: n.clock, UUIDs: n.uuids,

@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill/refillpart"
-	"github.com/helenusdb/helenus/cluster/antientropy/repair"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
@@ -248,7 +248,7 @@ func (s *lossStory) restart(end func(*Node) *vfs.Mem, change func(*vfs.Mem), nod
 }
 
 func (s *lossStory) revive(n *Node, disk *vfs.Mem) *Node {
-	_ = disk.Remove("data/" + repair.HeartbeatName) // the times of files do not follow the clock's jumps, so the node would seem to have been down
+	_ = disk.Remove("data/" + repairpart.HeartbeatName) // the times of files do not follow the clock's jumps, so the node would seem to have been down
 	return s.resume(n, disk)
 }
 

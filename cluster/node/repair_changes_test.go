@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/antientropy/repair"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -117,7 +117,7 @@ func TestRoundsReadOnlyChanges(t *testing.T) {
 
 		// An earlier version takes the first note of a round for the end of a failed repair.
 		b.net.Handle(messaging.RepairNote, func(q *messaging.Request, reply func([]byte, error)) {
-			note := new(repair.Note)
+			note := new(repairpart.Note)
 			r.must(json.Unmarshal(q.Body, note))
 			go func() { reply(nil, b.Repairs.TakeRepairNote(b.life, note)) }()
 		})

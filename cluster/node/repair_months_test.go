@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/antientropy/repair"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
@@ -361,7 +361,7 @@ func (m *months) restore() {
 	m.maybe(func() {
 		n.net.Handle(messaging.RepairNote, func(q *messaging.Request, reply func([]byte, error)) {
 			go func() {
-				if note := new(repair.Note); json.Unmarshal(q.Body, note) == nil && note.State == repair.Syncing {
+				if note := new(repairpart.Note); json.Unmarshal(q.Body, note) == nil && note.State == repairpart.Syncing {
 					load()
 				}
 				n.Repairs.ServeRepairNote(q, reply)
@@ -472,7 +472,7 @@ func TestTimeOffCounts(t *testing.T) {
 		m.adjust = func(o *Options) {
 			unscheduled(o)
 			o.Peers.NoSchedule = false
-			m.must(vfs.WriteFile(o.FS, path.Join(o.Dir, repair.PausedMark), nil))
+			m.must(vfs.WriteFile(o.FS, path.Join(o.Dir, repairpart.PausedMark), nil))
 		}
 		m.switchOffWith(2 * time.Minute) // that node schedules its ranges before its peers tell it how long it was off
 		var parts []admin.ScheduledRepair

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/antientropy/repair"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -149,7 +149,7 @@ type aged struct{ vfs.FS }
 
 func (a aged) Stat(name string) (vfs.Info, error) {
 	info, err := a.FS.Stat(name)
-	if strings.HasSuffix(name, repair.HeartbeatName) {
+	if strings.HasSuffix(name, repairpart.HeartbeatName) {
 		info.ModTime = time.Now().AddDate(0, -1, 0)
 	}
 	return info, err
@@ -169,7 +169,7 @@ func TestPurgeByTime(t *testing.T) {
 		if _, err := d.start(t.Context(), n.self.Internode, disk); err == nil || !strings.Contains(err.Error(), "longer than gc_grace_seconds of k.t") {
 			t.Fatal(err)
 		}
-		d.must(disk.Remove("data/" + repair.HeartbeatName))
+		d.must(disk.Remove("data/" + repairpart.HeartbeatName))
 		_, err := d.start(t.Context(), n.self.Internode, disk)
 		d.must(err)
 	})

@@ -48,16 +48,17 @@ var allowedImports = map[string]string{
 	"cluster/antientropy/refill": "cluster/requests/coordinator cluster/ring cql/schema cql/token storage storage/compaction " +
 		"storage/request storage/row storage/smallfile storage/vfs",
 	"cluster/antientropy/refill/refillpart": "cluster/admin/checkup cluster/admin/metrics cluster/antientropy/refill " +
-		"cluster/antientropy/repair cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
-		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/coordinator cluster/requests/paxos/ballots " +
-		"cluster/ring cluster/tables/tableevents cluster/tables/tableevents/peerevents cluster/topology/handover cluster/topology/mover " +
-		"cluster/topology/stream cql/schema cql/token storage storage/compaction storage/row storage/snapshot storage/vfs",
-	"cluster/antientropy/repair": "cluster/admin cluster/admin/checkup cluster/antientropy/repair/autorepair cluster/feed " +
+		"cluster/antientropy/repair/repairpart cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
+		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/coordinator " +
+		"cluster/requests/paxos/ballots cluster/ring cluster/tables/tableevents cluster/tables/tableevents/peerevents " +
+		"cluster/topology/handover cluster/topology/mover cluster/topology/stream cql/schema cql/token storage storage/compaction " +
+		"storage/row storage/snapshot storage/vfs",
+	"cluster/antientropy/repair/autorepair": "cluster/ring cql/schema cql/token storage/compaction storage/merge storage/row",
+	"cluster/antientropy/repair/repairpart": "cluster/admin cluster/admin/checkup cluster/antientropy/repair/autorepair cluster/feed " +
 		"cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/loop cluster/internal/needs " +
 		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/clock cluster/requests/coordinator " +
 		"cluster/requests/replica cluster/ring cluster/tables/tableevents cql cql/schema cql/token storage storage/arrivals " +
 		"storage/compaction storage/request storage/row storage/table storage/vfs",
-	"cluster/antientropy/repair/autorepair": "cluster/ring cql/schema cql/token storage/compaction storage/merge storage/row",
 
 	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/messaging cluster/metadata cluster/requests/coordinator cluster/ring cql " +
 		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
@@ -129,20 +130,21 @@ var allowedImports = map[string]string{
 	"cluster/migration/origin": "cluster/admin cluster/ring cql cql/certs cql/schema cql/token cql/types internal/socket planner " +
 		"planner/exec storage/request storage/row",
 
-	"cluster/node": "cluster/admin cluster/admin/largest cluster/admin/report cluster/admin/sampling cluster/admin/system cluster/antientropy/hint " +
-		"cluster/antientropy/hint/hintpart cluster/antientropy/refill cluster/antientropy/refill/refillpart cluster/antientropy/repair " +
-		"cluster/feed cluster/feed/feedpart cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
-		"cluster/internal/loop cluster/internal/ringview cluster/messaging cluster/metadata cluster/metadata/founding " +
-		"cluster/metadata/schemachange cluster/migration/foreign cluster/migration/migrationbar cluster/migration/migrationpart " +
-		"cluster/peers/clock cluster/peers/clock/clockpart cluster/peers/gossip cluster/peers/gossip/gossippart cluster/peers/health " +
-		"cluster/peers/health/healthpart cluster/requests/clients cluster/requests/coordinator cluster/requests/paxos/ballots " +
-		"cluster/requests/proxy cluster/requests/replica cluster/requests/tracing cluster/requests/transaction " +
-		"cluster/requests/transaction/transactionpart cluster/ring cluster/tables/atrest cluster/tables/rewind cluster/tables/tableevents " +
-		"cluster/tables/tableevents/peerevents cluster/tables/tableops cluster/tables/truncation cluster/tables/viewbuild cluster/tables/viewcheck " +
+	"cluster/node": "cluster/admin cluster/admin/largest cluster/admin/report cluster/admin/sampling cluster/admin/system " +
+		"cluster/antientropy/hint cluster/antientropy/hint/hintpart cluster/antientropy/refill cluster/antientropy/refill/refillpart " +
+		"cluster/antientropy/repair/repairpart cluster/feed cluster/feed/feedpart cluster/internal/internode cluster/internal/lifetime " +
+		"cluster/internal/localdata cluster/internal/loop cluster/internal/ringview cluster/messaging cluster/metadata " +
+		"cluster/metadata/founding cluster/metadata/schemachange cluster/migration/foreign cluster/migration/migrationbar " +
+		"cluster/migration/migrationpart cluster/peers/clock cluster/peers/clock/clockpart cluster/peers/gossip " +
+		"cluster/peers/gossip/gossippart cluster/peers/health cluster/peers/health/healthpart cluster/requests/clients " +
+		"cluster/requests/coordinator cluster/requests/paxos/ballots cluster/requests/proxy cluster/requests/replica " +
+		"cluster/requests/tracing cluster/requests/transaction cluster/requests/transaction/transactionpart cluster/ring " +
+		"cluster/tables/atrest cluster/tables/rewind cluster/tables/tableevents cluster/tables/tableevents/peerevents " +
+		"cluster/tables/tableops cluster/tables/truncation cluster/tables/viewbuild cluster/tables/viewcheck " +
 		"cluster/topology/membership cluster/topology/mover cluster/topology/stream cql cql/schema cql/token planner/exec storage " +
-		"storage/archive storage/compaction storage/crypt storage/disks storage/folder storage/format storage/logfolder storage/manifest storage/notice " +
-		"storage/offline storage/request storage/reserve storage/row storage/smallfile storage/snapshot storage/sstable storage/stall " +
-		"storage/vfs",
+		"storage/archive storage/compaction storage/crypt storage/disks storage/folder storage/format storage/logfolder " +
+		"storage/manifest storage/notice storage/offline storage/request storage/reserve storage/row storage/smallfile storage/snapshot " +
+		"storage/sstable storage/stall storage/vfs",
 
 	"cluster/peers/clock": "cluster/messaging cql/schema storage/smallfile storage/vfs",
 	"cluster/peers/clock/clockpart": "cluster/internal/internode cluster/internal/loop cluster/internal/needs cluster/internal/ringview " +
@@ -195,7 +197,7 @@ var allowedImports = map[string]string{
 	"cluster/tables/tableevents/peerevents": "cluster/internal/localdata cluster/internal/needs cluster/internal/ringview " +
 		"cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/tables/tableevents cql/schema cql/token",
 	"cluster/tables/tableops": "cluster/admin cluster/admin/checkup cluster/antientropy/refill cluster/antientropy/refill/refillpart " +
-		"cluster/antientropy/repair cluster/feed cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
+		"cluster/antientropy/repair/repairpart cluster/feed cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/metadata/schemachange cluster/migration/foreign " +
 		"cluster/migration/migrationbar cluster/peers/clock cluster/peers/gossip/gossippart cluster/requests/coordinator " +
 		"cluster/requests/replica cluster/ring cluster/tables/atrest cluster/tables/tableevents cluster/tables/viewbuild " +

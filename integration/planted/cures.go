@@ -18,7 +18,7 @@ var cures = []cure{
 	{"migration: each side stamps a write itself", []edit{{"cluster/migration/origin/write.go", "timestamp != 0\n", "timestamp != 0 && w.Level == cql.All\n"}}},
 	{"migration: a write that one side has missed is forgotten", []edit{{migration + "mirror.go", "err != nil || oneSided ||", "oneSided ||"}}},
 	{"migration: what the origin has decided is not fetched", []edit{{migration + "mirror.go", "p.note(w, true, cmp.Or(", "p.note(w, false, cmp.Or("}}},
-	{"migration: tombstones are purged during the copy", []edit{{"cluster/antientropy/repair/retention.go", "m.Phase != metadata.Mirroring", "m.Phase == metadata.Mirroring"}}},
+	{"migration: tombstones are purged during the copy", []edit{{"cluster/antientropy/repair/repairpart/retention.go", "m.Phase != metadata.Mirroring", "m.Phase == metadata.Mirroring"}}},
 	{"migration: the origin's other clients are overlooked", []edit{{migration + "status.go", "if !ours[c.From] &&", "if false && !ours[c.From] &&"}}},
 	{"migration: lists count as plain cells", []edit{{migration + "mirror.go", "isList(a.Column) && !a.Value.Unset", "false"}}},
 }

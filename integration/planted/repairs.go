@@ -2,7 +2,7 @@ package main
 
 const (
 	pins     = "cluster/antientropy/repair/autorepair/pins.go"
-	pinning  = "cluster/antientropy/repair/pins.go"
+	pinning  = "cluster/antientropy/repair/repairpart/pins.go"
 	arrivals = "storage/arrivals/arrivals.go"
 	nodes    = "./cluster/node"
 	months   = "TestRepairedIsTrue"
@@ -21,10 +21,10 @@ var repairBugs = []bug{
 	{"repaired: an incremental repair overlooks an early purge", pinning, " || rs.mayHavePurgedEarly(id, token.Union(rs.opts.Partitioner, note.Ranges...))", "", nodes, "TestIncrementalAfterEarlyPurge"},
 	{"repaired: a longer grace hides an early purge", pinning, "&& rt.ledger.ByTime(was)", "&& !rt.ledger.ByTime(was)", nodes, "TestIncrementalAfterEarlyPurge"},
 	{"repaired: a write overtakes its record on a full disk", "storage/essential.go", "p.waiting.Store(true)", "", "./storage", "TestEssentialWritesKeepOrder"},
-	{"repaired: backdated partitions are not compared", "cluster/antientropy/repair/changes.go", "since, c.backdatedIn(t, all)", "since, nil", nodes, months},
+	{"repaired: backdated partitions are not compared", "cluster/antientropy/repair/repairpart/changes.go", "since, c.backdatedIn(t, all)", "since, nil", nodes, months},
 	{"repaired: a baseline outlives the grace of a new tombstone", arrivals, "!b.mayPurge(cutoff)", "cutoff.Now > 0", "./storage", "TestArrivals"},
 	{"repaired: a baseline outlives the purge of a new tombstone", arrivals, "b.mayPurge(task.Cutoff) || ", "", "./storage", "TestArrivals"},
 	{"repaired: a hidden tombstone deletes a copied row on one replica", coordinator + "shadowed.go", "old && hasValues {", "old && hasValues && m == nil {", nodes, months},
 	{"repaired: a repair overlooks a missing file", "storage/sstable/missing.go", "name); !found {", "name); !found && r.Suspect() {", nodes, months},
-	{"repaired: the time of being off does not count", "cluster/antientropy/repair/auto.go", "Trusted: rs.opts.Clock.Trusted,", "", nodes, "TestTimeOffCounts"},
+	{"repaired: the time of being off does not count", "cluster/antientropy/repair/repairpart/auto.go", "Trusted: rs.opts.Clock.Trusted,", "", nodes, "TestTimeOffCounts"},
 }

@@ -75,9 +75,9 @@ var safeguards = []safeguard{
 	}},
 	{"week: a repair under a fast clock lets tombstones go", "leap,away", "ring:684 stall:0 repair:182 renumber:289 damage:69 baddisk:533 blackout:499 glitch:631 " +
 		"recreate:316 leap:288 fulldisk:310 leave:12 powercut:93 glitch:224 stop:140 away:650", []edit{
-		{"cluster/antientropy/repair/command.go", "c.begun = c.rs.opts.Clock.Trusted()", "c.begun = c.rs.opts.Clock.Wall()"},
-		{"cluster/antientropy/repair/replica.go", "begun.Before(note.Begun) {", "begun.Before(note.Begun) && false {"},
-		{"cluster/antientropy/repair/replica.go", "if !known {", "if !known || true {"},
+		{"cluster/antientropy/repair/repairpart/command.go", "c.begun = c.rs.opts.Clock.Trusted()", "c.begun = c.rs.opts.Clock.Wall()"},
+		{"cluster/antientropy/repair/repairpart/replica.go", "begun.Before(note.Begun) {", "begun.Before(note.Begun) && false {"},
+		{"cluster/antientropy/repair/repairpart/replica.go", "if !known {", "if !known || true {"},
 	}},
 	{"week: a failed write ends a node's part in the metadata log", "baddisk", "skewring:81 restart:136 baddisk:582", []edit{
 		{log + "stall.go", "\t\tm.wait(err)\n\t}\n\tm.stall.steps = append", "\t\tm.fail(err)\n\t\treturn\n\t}\n\tm.stall.steps = append"},

@@ -6,7 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill/refillpart"
-	"github.com/helenusdb/helenus/cluster/antientropy/repair"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
@@ -52,7 +52,7 @@ type Options struct {
 	Debts         *handover.Keeper
 	Encryption    *atrest.Service
 	Gossiper      *gossippart.Gossiper
-	ImportRepairs *repair.ImportRepairs
+	ImportRepairs *repairpart.ImportRepairs
 	Members       *membership.Service
 	MoverData     *mover.Data
 	Salvager      *refillpart.Salvager

@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin/checkup"
 	"github.com/helenusdb/helenus/cluster/admin/metrics"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
-	"github.com/helenusdb/helenus/cluster/antientropy/repair"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
@@ -57,7 +57,7 @@ type Options struct {
 
 	Debts     *handover.Keeper
 	MoverData *mover.Data
-	Repairs   *repair.Service
+	Repairs   *repairpart.Service
 	Salvager  *Salvager
 
 	NewPeerEvents func() *peerevents.Fetcher

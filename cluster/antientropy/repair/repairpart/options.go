@@ -1,5 +1,5 @@
-// Package repair runs, schedules and records repairs. Its Retention keeps each tombstone until a repair has brought it to all replicas.
-package repair
+// Package repairpart runs, schedules and records repairs. Its Retention keeps each tombstone until a repair has brought it to all replicas.
+package repairpart
 
 import (
 	"context"
