@@ -139,7 +139,7 @@ campaigns:
     schedule: nightly
     seeds: 500
     batch: 50 # a process that runs thousands of seeds grows to over 12 GB
-    tests: [cluster/requests/replica, cluster/metadata, cluster/requests/coordinator, cluster/antientropy/repair/autorepair]
+    tests: [cluster/requests/replica, cluster/metadata, cluster/requests/coordinator, cluster/antientropy/repair, cluster/antientropy/repair/autorepair]
 
   - name: simulate-repair
     shows: Three nodes stay right through histories of restores, old timestamps, lost files and months of being off.

@@ -116,7 +116,7 @@ func (n *Node) closePeers() error {
 	return errors.Join(n.peers.Gossip.Close(), n.peers.Close())
 }
 
-// sweepWindow returns how many bytes of rows a repair, rebuild or move of this node may have in flight (see coordinator.Sweep.Window).
+// sweepWindow returns how many bytes of rows a repair, rebuild or move of this node may have in flight (see repair.Sweep.Window).
 func (o *Options) sweepWindow() int64 {
 	if o.Peers == nil {
 		return 0

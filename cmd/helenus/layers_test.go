@@ -45,20 +45,23 @@ var allowedImports = map[string]string{
 	"cluster/antientropy/hint/hintpart": "cluster/admin cluster/admin/metrics cluster/admin/system cluster/antientropy/hint " +
 		"cluster/internal/internode cluster/internal/loop cluster/internal/needs cluster/internal/ringview cluster/peers/clock " +
 		"cluster/requests/coordinator cluster/requests/replica cluster/ring cql/schema storage/format storage/vfs",
-	"cluster/antientropy/refill": "cluster/requests/coordinator cluster/ring cql/schema cql/token storage storage/compaction " +
-		"storage/request storage/row storage/smallfile storage/vfs",
+	"cluster/antientropy/refill": "cluster/antientropy/repair cluster/requests/coordinator cluster/ring cql/schema cql/token storage " +
+		"storage/compaction storage/request storage/row storage/smallfile storage/vfs",
 	"cluster/antientropy/refill/refillpart": "cluster/admin/checkup cluster/admin/metrics cluster/antientropy/refill " +
 		"cluster/antientropy/repair/repairpart cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
 		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/coordinator " +
 		"cluster/requests/paxos/ballots cluster/ring cluster/tables/tableevents cluster/tables/tableevents/peerevents " +
 		"cluster/topology/handover cluster/topology/mover cluster/topology/stream cql/schema cql/token storage storage/compaction " +
 		"storage/row storage/snapshot storage/vfs",
+	"cluster/antientropy/repair": "cluster/messaging cluster/requests/coordinator cluster/requests/stuck cluster/ring cql/schema " +
+		"cql/token storage/answer storage/merge storage/request storage/row",
 	"cluster/antientropy/repair/autorepair": "cluster/ring cql/schema cql/token storage/compaction storage/merge storage/row",
-	"cluster/antientropy/repair/repairpart": "cluster/admin cluster/admin/checkup cluster/antientropy/repair/autorepair cluster/feed " +
-		"cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/loop cluster/internal/needs " +
-		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/clock cluster/requests/coordinator " +
-		"cluster/requests/replica cluster/ring cluster/tables/tableevents cql cql/schema cql/token storage storage/arrivals " +
-		"storage/compaction storage/request storage/row storage/table storage/vfs",
+	"cluster/antientropy/repair/repairpart": "cluster/admin cluster/admin/checkup cluster/antientropy/repair " +
+		"cluster/antientropy/repair/autorepair cluster/feed cluster/internal/internode cluster/internal/lifetime " +
+		"cluster/internal/localdata cluster/internal/loop cluster/internal/needs cluster/internal/ringview cluster/messaging " +
+		"cluster/metadata cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring " +
+		"cluster/tables/tableevents cql cql/schema cql/token storage storage/arrivals storage/compaction storage/request storage/row " +
+		"storage/table storage/vfs",
 
 	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/messaging cluster/metadata cluster/requests/coordinator cluster/ring cql " +
 		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
@@ -109,12 +112,13 @@ var allowedImports = map[string]string{
 
 	"cluster/metadata": "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token cql/types storage/archive storage/commitlog " +
 		"storage/format storage/smallfile storage/vfs",
-	"cluster/metadata/founding": "cluster/internal/internode cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview " +
-		"cluster/metadata cluster/peers/clock cluster/requests/coordinator cql/schema cql/token storage",
-	"cluster/metadata/schemachange": "cluster/admin cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
-		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/migration/migrationbar cluster/peers/clock " +
-		"cluster/peers/health cluster/peers/health/healthpart cluster/requests/coordinator cluster/requests/transaction cluster/ring " +
-		"cql cql/schema storage storage/format",
+	"cluster/metadata/founding": "cluster/antientropy/repair cluster/internal/internode cluster/internal/lifetime " +
+		"cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/peers/clock cluster/requests/coordinator cql/schema " +
+		"cql/token storage",
+	"cluster/metadata/schemachange": "cluster/admin cluster/antientropy/repair cluster/internal/lifetime cluster/internal/localdata " +
+		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/migration/migrationbar " +
+		"cluster/peers/clock cluster/peers/health cluster/peers/health/healthpart cluster/requests/coordinator " +
+		"cluster/requests/transaction cluster/ring cql cql/schema storage storage/format",
 
 	"cluster/migration": "cluster/admin cluster/messaging cluster/metadata cluster/migration/foreign cluster/migration/origin " +
 		"cluster/ring cql cql/schema cql/token cql/types parser planner planner/exec storage/merge storage/request storage/row " +
@@ -173,17 +177,17 @@ var allowedImports = map[string]string{
 		"cluster/internal/ringview cluster/metadata cluster/migration/migrationbar cluster/peers/health/healthpart " +
 		"cluster/requests/coordinator cluster/requests/tracing cluster/requests/transaction cluster/ring cql cql/schema cql/token " +
 		"internal/latency planner/exec storage storage/request storage/row storage/sstable",
-	"cluster/requests/replica": "cluster/antientropy/hint cluster/antientropy/refill cluster/messaging cluster/peers/clock " +
-		"cluster/requests/coordinator cluster/requests/paxos cluster/requests/stuck cluster/requests/transaction cluster/ring " +
-		"cluster/tables/tableevents cql cql/schema cql/token storage storage/answer storage/cdc storage/reading storage/request storage/row " +
-		"storage/sampler storage/sstable",
+	"cluster/requests/replica": "cluster/antientropy/hint cluster/antientropy/refill cluster/antientropy/repair cluster/messaging " +
+		"cluster/peers/clock cluster/requests/coordinator cluster/requests/paxos cluster/requests/stuck cluster/requests/transaction " +
+		"cluster/ring cluster/tables/tableevents cql cql/schema cql/token storage storage/answer storage/cdc storage/reading " +
+		"storage/request storage/row storage/sampler storage/sstable",
 	"cluster/requests/stuck":   "cql/schema storage/request",
 	"cluster/requests/tracing": "cluster/messaging cluster/requests/coordinator cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/requests/transaction": "cluster/antientropy/refill cluster/messaging cluster/requests/coordinator cluster/requests/paxos " +
 		"cluster/requests/stuck cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
-	"cluster/requests/transaction/transactionpart": "cluster/admin/metrics cluster/antientropy/hint/hintpart cluster/internal/lifetime " +
-		"cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/requests/coordinator cluster/requests/replica " +
-		"cluster/requests/transaction cql/schema cql/token storage/request",
+	"cluster/requests/transaction/transactionpart": "cluster/admin/metrics cluster/antientropy/hint/hintpart cluster/antientropy/repair " +
+		"cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/requests/coordinator " +
+		"cluster/requests/replica cluster/requests/transaction cql/schema cql/token storage/request",
 
 	"cluster/ring": "cql cql/schema cql/token",
 
@@ -215,14 +219,16 @@ var allowedImports = map[string]string{
 		"cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/tables/tableevents cql " +
 		"cql/schema cql/token storage storage/compaction storage/request storage/row storage/viewdiff",
 
-	"cluster/topology/handover": "cluster/admin cluster/antientropy/repair/autorepair cluster/metadata cluster/requests/coordinator " +
-		"cluster/ring cql/schema cql/token storage",
-	"cluster/topology/membership": "cluster/admin cluster/antientropy/hint cluster/antientropy/refill cluster/internal/internode " +
-		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/loop cluster/internal/needs cluster/internal/ringview " +
-		"cluster/messaging cluster/metadata cluster/peers/clock cluster/peers/gossip cluster/requests/coordinator cluster/requests/replica " +
-		"cluster/ring cluster/topology/handover cluster/topology/mover cluster/topology/stream cql/schema cql/token storage storage/vfs",
-	"cluster/topology/mover": "cluster/antientropy/refill cluster/messaging cluster/metadata cluster/requests/coordinator cluster/ring " +
-		"cluster/topology/stream cql/schema cql/token storage storage/request storage/snapshot storage/vfs",
+	"cluster/topology/handover": "cluster/admin cluster/antientropy/repair cluster/antientropy/repair/autorepair cluster/metadata " +
+		"cluster/requests/coordinator cluster/ring cql/schema cql/token storage",
+	"cluster/topology/membership": "cluster/admin cluster/antientropy/hint cluster/antientropy/refill cluster/antientropy/repair " +
+		"cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/loop cluster/internal/needs " +
+		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/clock cluster/peers/gossip " +
+		"cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/topology/handover cluster/topology/mover " +
+		"cluster/topology/stream cql/schema cql/token storage storage/vfs",
+	"cluster/topology/mover": "cluster/antientropy/refill cluster/antientropy/repair cluster/messaging cluster/metadata " +
+		"cluster/requests/coordinator cluster/ring cluster/topology/stream cql/schema cql/token storage storage/request " +
+		"storage/snapshot storage/vfs",
 	"cluster/topology/stream": "cql/schema cql/token storage storage/sstable storage/transfer",
 
 	"cmd/helenus": "cluster/instance cluster/instance/outside cmd/helenus/internal/backupcmd cmd/helenus/internal/benchcmd " +

@@ -29,11 +29,12 @@ type bug struct {
 const and = "\x00"
 
 const (
-	mover       = "cluster/topology/mover/"
-	shift       = "cluster/ring/shift.go"
-	coordinator = "cluster/requests/coordinator/"
-	replica     = "./cluster/requests/replica"
-	metadata    = "./cluster/metadata"
+	mover        = "cluster/topology/mover/"
+	shift        = "cluster/ring/shift.go"
+	repairFolder = "cluster/antientropy/repair/"
+	coordinator  = "cluster/requests/coordinator/"
+	replica      = "./cluster/requests/replica"
+	metadata     = "./cluster/metadata"
 )
 
 var bugs = []bug{
@@ -107,12 +108,12 @@ var bugs = []bug{
 	{"move: a removed node registers again", "cluster/metadata/command.go", "if old < 0 && r.Again {", "if old < -1 && r.Again {", metadata, "TestSteps"},
 	{"move: two moves change the same range", "cluster/metadata/step.go", "if !next.independent() {", "if next.Moves == nil {", replica, "TestMoves"},
 	{"a repair ignores deletions", "storage/answer/element.go", "if r := p.Items[j].Row; r == nil && head ||", "if r := p.Items[j].Row; r == nil && head && len(p.Items) > 99 ||", replica, "TestRepair"},
-	{"a repair skips the end of a large partition", coordinator + "repair.go", "case end.after != nil:\n\t\tr.within", "case end.after != nil && r.within == nil:\n\t\tr.within", replica, "TestRepair"},
-	{"a repair treats a row as equal if each replica has any version of it", coordinator + "differences.go", "return !m[e] })", "return len(m) == 0 })", replica, "TestRepair"},
-	{"a repair ends after the first part of the ring", coordinator + "repair.go", "return !last", "return false", replica, "TestRepair"},
-	{"a repair sends one replica's data instead of the newest", coordinator + "repair.go",
+	{"a repair skips the end of a large partition", repairFolder + "repair.go", "case end.after != nil:\n\t\tr.within", "case end.after != nil && r.within == nil:\n\t\tr.within", replica, "TestRepair"},
+	{"a repair treats a row as equal if each replica has any version of it", repairFolder + "differences.go", "return !m[e] })", "return len(m) == 0 })", replica, "TestRepair"},
+	{"a repair ends after the first part of the ring", repairFolder + "repair.go", "return !last", "return false", replica, "TestRepair"},
+	{"a repair sends one replica's data instead of the newest", repairFolder + "repair.go",
 		"answer.Merge(r.layout, parts, false)", "answer.Merge(r.layout, parts[:1], false)", replica, "TestRepairOfLoss"},
-	{"a repair compares single rows where nothing differs", coordinator + "differences.go", "max(count/groupElements, 1)", "max(0*count, 1)", replica, "TestRepairOfLoss"},
+	{"a repair compares single rows where nothing differs", repairFolder + "differences.go", "max(count/groupElements, 1)", "max(0*count, 1)", replica, "TestRepairOfLoss"},
 	{"a repair ignores deletions that one replica lost", "storage/answer/element.go",
 		"x.Deletion, x.Static = p.Deletion, p.Static", "x.Static = p.Static", replica, "TestRepairOfLoss"},
 	{"after a repair the older version of a cell wins", "storage/row/reconcile.go",
@@ -121,10 +122,10 @@ var bugs = []bug{
 		"r.reported(0, decodeResult(reply))", "for i := range r.legs {\nr.reported(i, decodeResult(reply))\n}", "./cluster/requests/coordinator", "TestRelayFaults"},
 	{"far: no hint is kept for the replicas behind a lost forwarder", coordinator + "relay.go",
 		"!l.resent || l.missed {", "l.missed {", "./cluster/requests/coordinator", "TestRelayFaults"},
-	{"far: a survey overlooks the rest of a partition that it has skipped", coordinator + "segments.go",
-		"at.skipped == since[i].skipped && ", "", "./cluster/requests/coordinator", "TestSweepOfSkippedPartition"},
-	{"far: a survey that has stopped early counts for the whole range", coordinator + "segments.go",
-		"if guide.last().key == nil {", "if guide.last().key == nil || len(out) > 0 {", "./cluster/requests/coordinator", "TestSweepFindsAll"},
+	{"far: a survey overlooks the rest of a partition that it has skipped", repairFolder + "segments.go",
+		"at.skipped == since[i].skipped && ", "", "./cluster/antientropy/repair", "TestSweepOfSkippedPartition"},
+	{"far: a survey that has stopped early counts for the whole range", repairFolder + "segments.go",
+		"if guide.last().key == nil {", "if guide.last().key == nil || len(out) > 0 {", "./cluster/antientropy/repair", "TestSweepFindsAll"},
 	{"the repair schedule lets a range wait too long", "cluster/antientropy/repair/autorepair/scheduler.go", "p.Last.Add(p.Every/2)", "p.Last.Add(2*p.Every)", "./cluster/antientropy/repair/autorepair", "TestScheduler"},
 	{"a node repairs a range while another node is still repairing it", "cluster/antientropy/repair/autorepair/scheduler.go",
 		"first := p.since.Add(min(handoverTime, p.Every/16))", "first := p.since", "./cluster/antientropy/repair/autorepair", "TestScheduler"},

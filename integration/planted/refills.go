@@ -22,7 +22,7 @@ var refillBugs = []bug{
 	{"refill: marks leave with a node", mover + "data.go", "d.learnMarks(ctx, streaming)", "d.learnMarks(ctx, streaming[:0])", nodes, "TestPurgeDuringMove"},
 	{"refill: marks of counters are ordinary", marking, "if t.Counter {", "if false {", ageTests, "TestRefillOfEachKind"},
 	{"refill: marks in memory count as saved", marks, "ok && timestamp <= saved.(int64)", "ok && saved == nil || timestamp <= known.PurgeMark(table)", "./cluster/tables/tableevents", "TestMarkAfterFullDisk"},
-	{"refill: tombstones that can be purged are not fetched", coordinator + "repair.go", " || r.surplus != nil {", " {", nodes, promise},
+	{"refill: tombstones that can be purged are not fetched", repairFolder + "repair.go", " || r.surplus != nil {", " {", nodes, promise},
 	{"refill: rows above the mark are removed", refill + "settle.go", "UpTo: mark}", "UpTo: 1 << 62}", nodes, promise},
 	{"refill: the range is not fetched again", refill + "settle.go", "w.fetch(ctx, x.Range, x.sources)", "w.fetch(ctx, x.Range, nil)", nodes, promise},
 	{"refill: no snapshot is taken", refill + "settle.go", "return w.Snapshot(ctx, w.table)", "return nil", nodes, promise},

@@ -24,7 +24,7 @@ var repairBugs = []bug{
 	{"repaired: backdated partitions are not compared", "cluster/antientropy/repair/repairpart/changes.go", "since, c.backdatedIn(t, all)", "since, nil", nodes, months},
 	{"repaired: a baseline outlives the grace of a new tombstone", arrivals, "!b.mayPurge(cutoff)", "cutoff.Now > 0", "./storage", "TestArrivals"},
 	{"repaired: a baseline outlives the purge of a new tombstone", arrivals, "b.mayPurge(task.Cutoff) || ", "", "./storage", "TestArrivals"},
-	{"repaired: a hidden tombstone deletes a copied row on one replica", coordinator + "shadowed.go", "old && hasValues {", "old && hasValues && m == nil {", nodes, months},
+	{"repaired: a hidden tombstone deletes a copied row on one replica", repairFolder + "shadowed.go", "old && hasValues {", "old && hasValues && m == nil {", nodes, months},
 	{"repaired: a repair overlooks a missing file", "storage/sstable/missing.go", "name); !found {", "name); !found && r.Suspect() {", nodes, months},
 	{"repaired: the time of being off does not count", "cluster/antientropy/repair/repairpart/auto.go", "Trusted: rs.opts.Clock.Trusted,", "", nodes, "TestTimeOffCounts"},
 }

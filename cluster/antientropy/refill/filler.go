@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -390,7 +391,7 @@ func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node
 		return x, nil
 	}
 	for lacking := []*ring.Node(nil); ; {
-		surplus, err := w.Coordinator.Refill(ctx, w.table, request.Between(r), sources, lacking)
+		surplus, err := repair.Refill(ctx, w.Coordinator, w.table, request.Between(r), sources, lacking)
 		e, ok := errors.AsType[*coordinator.ReplicaError](err)
 		if !ok || !coordinator.IsLacking(err) || ring.Has(lacking, e.Node.ID) {
 			x.surplus, x.oldest, x.secondLoss = surplus.Any, surplus.Oldest, len(lacking) > 0

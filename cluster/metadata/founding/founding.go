@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
@@ -131,7 +132,8 @@ func (f *Service) Spread(ctx context.Context) error {
 	for begun := time.Now(); !f.IsAlone() && f.opts.Cluster.HasPeers(); {
 		before, err := f.Upsets(), f.Unrest()
 		if err == nil {
-			err = f.opts.Coordinator.Sweep(ctx, &coordinator.Sweep{Parts: f.sharedRanges(), Window: f.opts.SweepWindow})
+			what := &repair.Sweep{Parts: f.sharedRanges(), Window: f.opts.SweepWindow}
+			err = what.Run(ctx, f.opts.Coordinator)
 		}
 		if err == nil && f.Upsets() == before {
 			break
@@ -151,7 +153,7 @@ func (f *Service) Spread(ctx context.Context) error {
 func (f *Service) Sync() error { return f.opts.Engine.Sync() }
 
 // sharedRanges returns the ranges with several replicas, of all tables that init files can write to.
-func (f *Service) sharedRanges() (parts []coordinator.Part) {
+func (f *Service) sharedRanges() (parts []repair.Part) {
 	s := f.opts.Cluster.State()
 	for t := range s.Snapshot.ByID.Values() {
 		if schema.IsSystem(t.Keyspace) && t.Keyspace != "system_auth" {
@@ -160,7 +162,7 @@ func (f *Service) sharedRanges() (parts []coordinator.Part) {
 		for _, span := range s.Placements.Of(t.Keyspace).Spans() {
 			for _, r := range token.Union(f.opts.Partitioner, span.Range(f.opts.Partitioner)) {
 				if len(span.Replicas) > 1 {
-					parts = append(parts, coordinator.Part{Table: t, Range: r})
+					parts = append(parts, repair.Part{Table: t, Range: r})
 				}
 			}
 		}

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -60,7 +60,7 @@ func (ss *Changer) planReplication(s *metadata.State, c schema.Change) (p replic
 // updateReturning repairs the ranges that former replicas have got back, so that the client's next read finds the writes that those
 // replicas have missed. A large keyspace needs longer than returnTime. That is no error, because the missed writes are owed as well.
 func (ss *Changer) updateReturning(ctx context.Context, shifts metadata.Shifts) {
-	sweep := &coordinator.Sweep{Window: ss.opts.SweepWindow}
+	sweep := &repair.Sweep{Window: ss.opts.SweepWindow}
 	live := func(replicas []*ring.Node) ([]*ring.Node, error) {
 		return sliceutil.Filter(replicas, ss.opts.Cluster.Alive), nil
 	}
@@ -68,7 +68,7 @@ func (ss *Changer) updateReturning(ctx context.Context, shifts metadata.Shifts) 
 		for _, t := range localdata.TablesOf(ss.opts.Cluster.Schema(), name) {
 			for _, x := range list {
 				if len(x.Gainers()) > 0 {
-					sweep.Parts = append(sweep.Parts, coordinator.Part{Table: t, Range: x.Range, Among: live})
+					sweep.Parts = append(sweep.Parts, repair.Part{Table: t, Range: x.Range, Among: live})
 				}
 			}
 		}
@@ -76,6 +76,6 @@ func (ss *Changer) updateReturning(ctx context.Context, shifts metadata.Shifts) 
 	if len(sweep.Parts) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, returnTime)
 		defer cancel()
-		_ = ss.opts.Coordinator.Sweep(ctx, sweep)
+		_ = sweep.Run(ctx, ss.opts.Coordinator)
 	}
 }

@@ -208,7 +208,7 @@ func (b *batch) ask(n *ring.Node, done func(error)) {
 	end := func(err error) {
 		if b.mu.Lock(); err == nil {
 			b.acks.Ack(n)
-		} else if !isSilent(err) {
+		} else if !IsSilent(err) {
 			b.acks.Fail(n, failure(n, err))
 		}
 		b.mu.Unlock()
@@ -220,7 +220,7 @@ func (b *batch) ask(n *ring.Node, done func(error)) {
 	}
 	m := messaging.Message{Verb: messaging.BatchStore, Body: b.body, Timeout: b.c.timeouts.Load().Write}
 	begun := b.c.clock.Now()
-	b.c.call(n, m, func(_ []byte, err error) {
+	b.c.Call(n, m, func(_ []byte, err error) {
 		b.c.speeds.add(n, b.c.clock.Now().Sub(begun), err)
 		end(err)
 	})
@@ -234,7 +234,7 @@ func (b *batch) remove() {
 			_ = b.c.local.DropBatch(b.id) // on failure the batch is replayed, which is harmless
 			continue
 		}
-		b.c.call(n, messaging.Message{Verb: messaging.BatchRemove, Body: b.id[:], Timeout: b.c.timeouts.Load().Write}, nil)
+		b.c.Call(n, messaging.Message{Verb: messaging.BatchRemove, Body: b.id[:], Timeout: b.c.timeouts.Load().Write}, nil)
 	}
 }
 

@@ -172,7 +172,7 @@ func (b *block) send(ctx context.Context, i int, data bool) {
 func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func(reply []byte, err error)) {
 	if c.inline(n) {
 		var reply []byte
-		err := c.fenced(epoch, func() (err error) {
+		err := c.Fenced(epoch, func() (err error) {
 			reply, err = Reply(ctx, c.local, nil, rd, kind)
 			return err
 		})
@@ -189,8 +189,8 @@ func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *r
 	}
 	// A read of several partitions or ranges takes longer the larger it is. So its latency does not show how fast the node is.
 	begun, large := c.clock.Now(), rd.HasParts() || len(rd.Keys) > 1
-	c.call(n, m, func(reply []byte, err error) {
-		if !large || isSilent(err) {
+	c.Call(n, m, func(reply []byte, err error) {
+		if !large || IsSilent(err) {
 			c.speeds.add(n, c.clock.Now().Sub(begun), err)
 		}
 		done(reply, err)
@@ -250,7 +250,7 @@ func (b *block) take(i int, reply []byte, err error) {
 		if b.acks.Ack(n) == Met {
 			b.speculation.learn(b.c.clock.Now().Sub(b.begun), i >= b.need, b.rd)
 		}
-	case isSilent(err):
+	case IsSilent(err):
 		if isEarly(err) && len(b.asked) < len(b.replicas) {
 			next = b.nextLocked() // this replica is unavailable; try another
 		}
@@ -266,8 +266,8 @@ func (b *block) take(i int, reply []byte, err error) {
 	}
 }
 
-// isSilent reports whether err is a timeout or a temporary refusal. A write that fails in this way gets a hint.
-func isSilent(err error) bool {
+// IsSilent reports whether err is a timeout or a temporary refusal. A write that fails in this way gets a hint.
+func IsSilent(err error) bool {
 	if f, ok := errors.AsType[*messaging.Failure](err); ok {
 		return f.Reason == cql.ReasonTimeout
 	}

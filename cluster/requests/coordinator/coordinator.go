@@ -11,7 +11,9 @@ package coordinator
 
 import (
 	"cmp"
+	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -121,6 +123,21 @@ func (c *Coordinator) Within(d time.Duration) *Coordinator {
 	return own
 }
 
+// Locals are the parts of its node on which a coordinator works.
+type Locals struct {
+	Self        *ring.Node
+	Partitioner token.Partitioner
+	Replica     Replica
+	Clock       Clock
+	Time        Time
+	Cluster     Cluster
+}
+
+// Locals returns the parts on which the coordinator works, for the mechanisms that send their own requests through it.
+func (c *Coordinator) Locals() Locals {
+	return Locals{Self: c.self, Partitioner: c.partitioner, Replica: c.local, Clock: c.clock, Time: c.time, Cluster: c.cluster}
+}
+
 // Network returns the network through which the coordinator reaches other nodes. If the request is traced, that network records each
 // message in the trace.
 func (c *Coordinator) Network() Network { return c.net }
@@ -162,8 +179,8 @@ func (c *Coordinator) current(epoch uint64) error {
 	return nil
 }
 
-// This method sends a request to a node. The request is not sent if another host has taken that node's address.
-func (c *Coordinator) call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
+// Call sends a request to a node. The request is not sent if another host has taken that node's address.
+func (c *Coordinator) Call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
 	// A local step that runs inline has no timeout. A doubt about the disk must not fail a request for which the disk is merely slow.
 	if m.To = n.ID; c.isSelf(n) && c.timeouts == &c.configured && c.health.DiskDoubted() {
 		m.Timeout += c.configured.Load().Misc
@@ -197,10 +214,10 @@ func wait(start func(done func(error))) error {
 	return <-ended
 }
 
-// This method runs an operation on the local replica, unless the request's epoch is outdated. It checks the epoch again afterwards,
+// Fenced runs an operation on the local replica, unless the request's epoch is outdated. It checks the epoch again afterwards,
 // because the ring may have changed during the operation. A new replica may then have copied the data before this operation's write
 // arrived. Or a cleanup may have removed rows.
-func (c *Coordinator) fenced(epoch uint64, operation func() error) error {
+func (c *Coordinator) Fenced(epoch uint64, operation func() error) error {
 	if err := c.current(epoch); err != nil {
 		return err
 	}
@@ -222,4 +239,41 @@ func (c *Coordinator) ForgetTable(id schema.UUID) {
 	c.truncations.mu.Lock()
 	defer c.truncations.mu.Unlock()
 	delete(c.truncations.tables, id)
+}
+
+// ReplicaError names the replica that has made a request fail.
+type ReplicaError struct {
+	Node *ring.Node
+	Err  error
+}
+
+// Error implements error.
+func (e *ReplicaError) Error() string { return fmt.Sprintf("%v: %v", e.Node.Internode, e.Err) }
+
+// Unwrap returns the reason.
+func (e *ReplicaError) Unwrap() error { return e.Err }
+
+// Sleep waits for d by the given clock, or until ctx is done.
+func Sleep(ctx context.Context, clock Clock, d time.Duration) error {
+	over := make(chan struct{})
+	stop := clock.AfterFunc(d, func() { close(over) })
+	defer stop()
+	select {
+	case <-over:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// waitUntil runs an asynchronous operation and waits for its result, or until ctx is done.
+func waitUntil(ctx context.Context, start func(done func(error))) error {
+	ended := make(chan error, 1)
+	start(func(err error) { ended <- err })
+	select {
+	case err := <-ended:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }

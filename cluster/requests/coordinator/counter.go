@@ -94,7 +94,7 @@ func (c *Coordinator) askLeader(p *ring.Placement, ms []request.Mutation, cl cql
 	at := max(slices.IndexFunc(nodes, func(n *ring.Node) bool { return n.DC == c.self.DC && !c.Suspect(n) }), 0)
 	leader := nodes[at]
 	m := messaging.Message{Verb: messaging.CounterLead, Body: request.EncodeMutations([]byte{byte(cl)}, ms), Timeout: c.timeouts.Load().Counter, Epoch: p.Epoch}
-	c.call(leader, m, func(reply []byte, err error) {
+	c.Call(leader, m, func(reply []byte, err error) {
 		switch {
 		case err == nil && len(reply) == 0:
 			done(nil)
@@ -102,7 +102,7 @@ func (c *Coordinator) askLeader(p *ring.Placement, ms []request.Mutation, cl cql
 			c.askLeader(p, ms, cl, slices.Delete(nodes, at, at+1), done)
 		case err == nil:
 			done(decodeOutcome(reply))
-		case isSilent(err):
+		case IsSilent(err):
 			done((&Acks{Consistency: cql.One, Need: 1}).WriteTimeout(cql.WriteCounter))
 		default:
 			a := Acks{Consistency: cql.One, Need: 1}
@@ -138,7 +138,7 @@ func (c *Coordinator) lead(p *ring.Placement, ms []request.Mutation, cl cql.Cons
 
 // This method adds increments to this node's counter shards, and returns the new shards.
 func (c *Coordinator) count(p *ring.Placement, ms []request.Mutation) (led []request.Mutation, s unsynced.Sync, err error) {
-	err = c.fenced(p.Epoch, func() (err error) {
+	err = c.Fenced(p.Epoch, func() (err error) {
 		led, s, err = c.local.Lead(ms)
 		return err
 	})
@@ -150,8 +150,8 @@ type Server interface {
 	Handle(v messaging.Verb, f messaging.Handler)
 }
 
-// errNoTable is returned for increments of a table that is not known here.
-var errNoTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: "the table is not known here"}
+// ErrNoTable is returned for increments of a table that is not known here.
+var ErrNoTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: "the table is not known here"}
 
 // Serve registers the handlers for the requests of other coordinators. The handlers pass blocking work to the function "spawn", which must
 // run that work outside the network goroutine.
@@ -163,7 +163,7 @@ func (c *Coordinator) Serve(s Server, spawn func(func())) {
 		}
 		ms, err := request.DecodeMutations(q.Body[1:], c.cluster.Table)
 		if err == nil && (len(ms) == 0 || ms[0].Table == nil) {
-			err = errNoTable
+			err = ErrNoTable
 		}
 		if err != nil {
 			reply(nil, err)
@@ -172,7 +172,7 @@ func (c *Coordinator) Serve(s Server, spawn func(func())) {
 		spawn(func() {
 			p := c.cluster.Placement(ms[0].Table)
 			if p == nil {
-				reply(nil, errNoTable)
+				reply(nil, ErrNoTable)
 				return
 			}
 			if c.current(q.Epoch) != nil || !c.holds(p.Writers(ms[0].Token)) { // this node may have lost its counter shard in a move

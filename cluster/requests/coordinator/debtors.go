@@ -52,11 +52,11 @@ func (g *gather) takeDebtorLocked(x *call) {
 	for _, i := range x.pieces {
 		g.pieces[i].awaitedDebtors--
 	}
-	if x.err == nil || g.cl != cql.All && isSilent(x.err) || x.pieces[0] >= g.end {
+	if x.err == nil || g.cl != cql.All && IsSilent(x.err) || x.pieces[0] >= g.end {
 		return
 	}
 	g.end = x.pieces[0]
-	if isSilent(x.err) && !IsLacking(x.err) {
+	if IsSilent(x.err) && !IsLacking(x.err) {
 		g.err = (&Acks{Consistency: g.cl, Need: g.need + 1, received: g.pieces[g.end].good}).ReadTimeout(g.pieces[g.end].good > 0)
 	} else if g.err = answerOf(x.err); g.err == nil {
 		acks := Acks{Consistency: g.cl, Need: g.need + 1, received: g.pieces[g.end].good}

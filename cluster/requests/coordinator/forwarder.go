@@ -72,7 +72,7 @@ func (c *Coordinator) probe(n *ring.Node, f *forwarder) {
 	if !due {
 		return
 	}
-	c.call(n, messaging.Message{Verb: messaging.Relay, Timeout: c.timeouts.Load().Write}, func(_ []byte, err error) {
+	c.Call(n, messaging.Message{Verb: messaging.Relay, Timeout: c.timeouts.Load().Write}, func(_ []byte, err error) {
 		if err == nil {
 			now := c.clock.Now()
 			f.mu.Lock()

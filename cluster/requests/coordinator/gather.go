@@ -253,7 +253,7 @@ func (g *gather) readOf(x *call) *request.Read {
 		return &rd
 	}
 	for j, i := range x.pieces {
-		if rg := clip(g.rd.Range, &g.spans[i]); j > 0 && x.pieces[j-1] == i-1 {
+		if rg := Clip(g.rd.Range, &g.spans[i]); j > 0 && x.pieces[j-1] == i-1 {
 			rd.Within[len(rd.Within)-1].End = rg.End
 		} else {
 			rd.Within = append(rd.Within, rg)
@@ -285,7 +285,7 @@ func (g *gather) take(x *call, reply []byte, err error) {
 		g.proceedAndUnlock(g.ctx, nil)
 		return
 	}
-	if isSilent(err) && isEarly(err) { // this replica is unavailable; try others
+	if IsSilent(err) && isEarly(err) { // this replica is unavailable; try others
 		fresh = g.assignLocked(g.lack)
 	}
 	if i := slices.IndexFunc(x.pieces, func(i int) bool { return i < g.end && g.lack(&g.pieces[i]) > 0 }); i >= 0 {
@@ -320,7 +320,7 @@ func (g *gather) errorOf(x *piece) error {
 		if answer := answerOf(c.err); answer != nil {
 			return answer
 		}
-		if c.err != nil && (!isSilent(c.err) || IsLacking(c.err)) {
+		if c.err != nil && (!IsSilent(c.err) || IsLacking(c.err)) {
 			failed = true
 			acks.Fail(c.to, failure(c.to, c.err))
 		}

@@ -7,6 +7,9 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
+// ErrTruncating means that the table is being truncated, so the rows being compared may already be gone. Their comparison begins again.
+var ErrTruncating = errors.New("the table is being truncated")
+
 // ErrRebuilding is the error of a repair that finds differences in a materialized view while HoldCopies is in force for it.
 var ErrRebuilding = errors.New("the materialized view is being rebuilt")
 
@@ -21,9 +24,9 @@ func (c *Coordinator) HoldCopies(view schema.UUID) (release func()) {
 	}
 }
 
-// refuseCopy returns an error if rows that were read from a table after the given time must not be written to another replica. The caller
+// RefuseCopy returns an error if rows that were read from a table after the given time must not be written to another replica. The caller
 // must call Depart before this check.
-func (c *Coordinator) refuseCopy(table schema.UUID, since time.Time) error {
+func (c *Coordinator) RefuseCopy(table schema.UUID, since time.Time) error {
 	if c.truncating(table, since) {
 		return ErrTruncating
 	}

@@ -84,7 +84,7 @@ func (g *gather) joinPiece(i int, o *fetched) (whole bool, err error) {
 	calls := slices.DeleteFunc(g.pieces[i].calls, func(x *call) bool { return !x.good() })
 	var rg request.KeyRange
 	if g.spans != nil {
-		rg = clip(g.rd.Range, &g.spans[i])
+		rg = Clip(g.rd.Range, &g.spans[i])
 		o.rest = rg.Start
 	}
 	for {
@@ -180,7 +180,7 @@ func (g *gather) repair(done func(error)) {
 	}
 	g.c.repairs.Add(1)
 	defer g.c.Depart().Add(-1)
-	if g.rd.Table.Options.ReadRepair == "NONE" || g.c.refuseCopy(g.rd.Table.ID, g.begun) != nil {
+	if g.rd.Table.Options.ReadRepair == "NONE" || g.c.RefuseCopy(g.rd.Table.ID, g.begun) != nil {
 		done(nil)
 		return
 	}

@@ -109,7 +109,7 @@ func (m *readRepair) merge() {
 	}
 	merged, err := m.merged(answers)
 	defer m.c.Depart().Add(-1)
-	if err != nil || m.rd.Table.Options.ReadRepair == "NONE" && !m.levels || m.c.refuseCopy(m.rd.Table.ID, m.begun) != nil {
+	if err != nil || m.rd.Table.Options.ReadRepair == "NONE" && !m.levels || m.c.RefuseCopy(m.rd.Table.ID, m.begun) != nil {
 		m.done(merged, err)
 		return
 	}
@@ -133,7 +133,7 @@ func (m *readRepair) merge() {
 func (m *readRepair) write(to *ring.Node, ms []request.Mutation, done func(error)) {
 	defer m.c.Depart().Add(-1)
 	m.mu.Lock()
-	if ms == nil && m.result != nil && m.c.refuseCopy(m.rd.Table.ID, m.begun) == nil {
+	if ms == nil && m.result != nil && m.c.RefuseCopy(m.rd.Table.ID, m.begun) == nil {
 		ms = answer.Diff(m.layout, m.result, &answer.Answer{}, m.rd.Columns, m.rd.Reversed)
 	}
 	m.mu.Unlock()
@@ -160,5 +160,5 @@ func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Muta
 		unsynced.Then(s, err, func(err error) { end(nil, err) })
 		return
 	}
-	c.call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: c.timeouts.Load().Write, Epoch: epoch}, end)
+	c.Call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: c.timeouts.Load().Write, Epoch: epoch}, end)
 }

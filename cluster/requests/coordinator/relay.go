@@ -95,7 +95,7 @@ func (w *writing) relay(nodes []*ring.Node, m messaging.Message, flying *atomic.
 	r.mu.Lock()
 	r.stop = c.clock.AfterFunc(min(via.patience(len(m.Body)), m.Timeout/2), r.overdue)
 	r.mu.Unlock()
-	c.call(nodes[first], m, r.answered)
+	c.Call(nodes[first], m, r.answered)
 	return true
 }
 
@@ -213,7 +213,7 @@ func (r *relay) resendLocked(l *leg) {
 	answered := func(err error) {
 		r.mu.Lock()
 		defer r.unlock()
-		if l.missed = isSilent(err); !l.missed || !l.relayed {
+		if l.missed = IsSilent(err); !l.missed || !l.relayed {
 			r.endLocked(l, err)
 		}
 	}

@@ -119,7 +119,7 @@ func (s *scan) ask(ahead bool) {
 		}
 		w.pieces = s.size.spans(s.c, s.p, spans, s.rest)
 		w.rd, w.last = new(*s.rd), w.pieces == len(spans)
-		w.rd.Range, w.rd.After, w.rd.RowLimit = request.KeyRange{Start: s.rest.Start, End: clip(s.rest, &spans[w.pieces-1]).End}, nil, s.size.limit()
+		w.rd.Range, w.rd.After, w.rd.RowLimit = request.KeyRange{Start: s.rest.Start, End: Clip(s.rest, &spans[w.pieces-1]).End}, nil, s.size.limit()
 	case len(s.rd.Keys) > 1:
 		w.pieces = min(len(s.keys), s.size.keys, s.size.most)
 		w.rd = new(*s.rd)

@@ -84,7 +84,7 @@ func (z *sizer) spans(c *Coordinator, p *ring.Placement, spans []ring.Span, rest
 	want += want/20 + 3*math.Sqrt(want)
 	sum, end := 0.0, endOf(p)
 	for i := range spans[:most] {
-		rg := clip(rest, &spans[i])
+		rg := Clip(rest, &spans[i])
 		sum += width(&rg.Start, &rg.End, end)
 		if sum*z.expected.rows >= want || sum*z.expected.bytes >= answer.MaxBytes || sum*z.held >= mostTested {
 			return i + 1

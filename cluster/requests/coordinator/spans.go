@@ -24,14 +24,8 @@ func spansIn(p *ring.Placement, rg request.KeyRange) []ring.Span {
 	return all[first:max(first, last+1)]
 }
 
-// cut returns the intersection of a range and a span.
-func cut(rg request.KeyRange, x *ring.Span) (out request.KeyRange, some bool) {
-	rg = clip(rg, x)
-	return rg, rg.Start.Open || rg.End.Open || rg.Start.Token.Compare(rg.End.Token) <= 0
-}
-
-// clip returns the intersection of a range and a span. The caller knows that they overlap.
-func clip(rg request.KeyRange, x *ring.Span) request.KeyRange {
+// Clip returns the intersection of a range and a span. The caller knows that they overlap.
+func Clip(rg request.KeyRange, x *ring.Span) request.KeyRange {
 	if !x.OpenStart && (rg.Start.Open || rg.Start.Token.Compare(x.Start) <= 0) {
 		rg.Start = request.KeyBound{Token: x.Start}
 	}

@@ -72,7 +72,7 @@ func (c *Coordinator) Admit(ctx context.Context, ms []request.Mutation, cl cql.C
 		if flying.Add(-1); deadline.IsZero() {
 			deadline = c.clock.Now().Add(c.timeouts.Load().Write)
 		}
-		if c.clock.Now().After(deadline) || c.sleep(ctx, landedEvery) != nil {
+		if c.clock.Now().After(deadline) || Sleep(ctx, c.clock, landedEvery) != nil {
 			return nil, (&Acks{Consistency: cl, Need: 1}).WriteTimeout(kind)
 		}
 	}
@@ -123,7 +123,7 @@ func (c *Coordinator) Land(ctx context.Context) error {
 	defer t.landing.Unlock()
 	for range t.flying {
 		for old := &t.flying[(t.turn.Add(1)-1)%2]; old.Load() > 0; {
-			if err := c.sleep(ctx, landedEvery); err != nil {
+			if err := Sleep(ctx, c.clock, landedEvery); err != nil {
 				return err
 			}
 		}

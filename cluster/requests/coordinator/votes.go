@@ -119,7 +119,7 @@ func (r *round) askVoter(s *votes, n *ring.Node, m messaging.Message, q *paxos.R
 
 // stepHere runs a step on the local replica.
 func (r *round) stepHere(m messaging.Message, q *paxos.Request) (reply *paxos.Reply, err error) {
-	err = r.c.fenced(m.Epoch, func() (err error) {
+	err = r.c.Fenced(m.Epoch, func() (err error) {
 		reply, err = r.c.local.Paxos(m.Verb, q)
 		return err
 	})
@@ -130,7 +130,7 @@ func (r *round) stepHere(m messaging.Message, q *paxos.Request) (reply *paxos.Re
 func (r *round) call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
 	flying := r.flying.Load()
 	flying.Add(1)
-	r.c.call(n, m, func(b []byte, err error) {
+	r.c.Call(n, m, func(b []byte, err error) {
 		done(b, err)
 		flying.Add(-1)
 	})
@@ -150,7 +150,7 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	case errors.Is(err, messaging.ErrUnreachable):
 	// A voter that has not answered may still have agreed. The same holds for a voter that reports an outdated epoch, because a voter
 	// checks the epoch again after voting.
-	case err != nil && isSilent(err):
+	case err != nil && IsSilent(err):
 		s.silent++
 	case err != nil:
 		s.acks.Fail(from, failure(from, err))

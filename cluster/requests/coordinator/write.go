@@ -90,7 +90,7 @@ func (c *Coordinator) writeLocal(p *ring.Placement, ms []request.Mutation, cl cq
 
 // applyHere applies mutations on the local replica, and does not wait for their sync. The replica must not refuse them if "decided" is true.
 func (c *Coordinator) applyHere(epoch uint64, ms []request.Mutation, decided bool) (s unsynced.Sync, err error) {
-	err = c.fenced(epoch, func() (err error) {
+	err = c.Fenced(epoch, func() (err error) {
 		if decided {
 			s, err = c.local.ApplyDecided(stuck.BatchOrRepair, ms)
 		} else {
@@ -303,7 +303,7 @@ func (w *writing) expect(p *ring.Placement, cl cql.Consistency, asked []*ring.No
 func (w *writing) send(n *ring.Node, m messaging.Message, flying *atomic.Int64, done func(error)) {
 	begun := w.c.clock.Now()
 	flying.Add(1)
-	w.c.call(n, m, func(_ []byte, err error) {
+	w.c.Call(n, m, func(_ []byte, err error) {
 		if w.c.speeds.add(n, w.c.clock.Now().Sub(begun), err); done != nil {
 			done(err)
 		} else {
@@ -322,7 +322,7 @@ func (w *writing) awaited() bool {
 
 // This method records a replica's result. A call in which n is nil signals that all replicas have been asked.
 func (w *writing) end(n *ring.Node, err error) {
-	silent := isSilent(err)
+	silent := IsSilent(err)
 	// A stored hint normally satisfies the consistency level ANY. It does not if the write belongs to a logged batch.
 	hinted := (silent || w.hintsRefusal(n, err)) && w.c.hints.Keep(n, w.body, w.made) && w.kind != cql.WriteBatch
 	kept := n == nil && w.decided && w.acks.Consistency == cql.Any

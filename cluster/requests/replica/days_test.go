@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/antientropy/repair/autorepair"
-	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
@@ -170,7 +170,7 @@ func (r *day) keep(n *node) {
 			}
 			r.busy[p.Range] = n
 			begun := n.host.Now()
-			tally := &coordinator.Tally{}
+			tally := &repair.Tally{}
 			var err error
 			ended := false
 			ctx, stop := context.WithCancel(ctx)
@@ -178,7 +178,8 @@ func (r *day) keep(n *node) {
 			go func() {
 				defer stop()
 				for _, part := range keyRanges(p.Range) {
-					err = coord.Repair(ctx, &coordinator.Repair{Table: r.table, Range: part, Tally: tally, Rest: func(took time.Duration) time.Duration { return 3 * took }})
+					what := &repair.Repair{Table: r.table, Range: part, Tally: tally, Rest: func(took time.Duration) time.Duration { return 3 * took }}
+					err = what.Run(ctx, coord)
 					if err != nil {
 						break
 					}

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/requests/coordinator"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/unsynced"
@@ -287,8 +287,8 @@ func (n *node) restart() {
 }
 
 // repairAll repairs each node's primary ranges, one node at a time.
-func (r *testRing) repairAll() *coordinator.Tally {
-	sum := &coordinator.Tally{}
+func (r *testRing) repairAll() *repair.Tally {
+	sum := &repair.Tally{}
 	for _, n := range r.nodes {
 		ended := false
 		go func() {
@@ -297,10 +297,10 @@ func (r *testRing) repairAll() *coordinator.Tally {
 				if s.Replicas[0].ID != n.self.ID {
 					continue
 				}
-				what := &coordinator.Repair{Table: r.table, Tally: sum, Range: request.KeyRange{
+				what := &repair.Repair{Table: r.table, Tally: sum, Range: request.KeyRange{
 					Start: request.KeyBound{Token: s.Start, Open: s.OpenStart}, End: request.KeyBound{Token: s.End, Open: s.OpenEnd, Inclusive: true},
 				}}
-				if err := n.coord.Repair(context.Background(), what); err != nil {
+				if err := what.Run(context.Background(), n.coord); err != nil {
 					r.t.Errorf("repair: %v", err)
 				}
 			}

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/requests/coordinator"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
@@ -76,7 +76,7 @@ func repairs(t *testing.T, seed uint64) (got tally) {
 
 // repairing is a repair under way.
 type repairing struct {
-	tally coordinator.Tally
+	tally repair.Tally
 	ended bool
 	err   error
 }
@@ -95,9 +95,11 @@ func (n *node) repair(after time.Duration, rows int) *repairing {
 			var err error
 			if rows > 0 && rows%3 == 0 {
 				whole := token.Union(token.Murmur3{}, token.Range{})[0]
-				err = coord.Sweep(life, &coordinator.Sweep{Parts: []coordinator.Part{{Table: n.ring.table, Range: whole}}, Tally: &x.tally})
+				what := &repair.Sweep{Parts: []repair.Part{{Table: n.ring.table, Range: whole}}, Tally: &x.tally}
+				err = what.Run(life, coord)
 			} else {
-				err = coord.Repair(life, &coordinator.Repair{Table: n.ring.table, Range: request.KeyRange{Start: open, End: open}, Rows: rows, Tally: &x.tally})
+				what := &repair.Repair{Table: n.ring.table, Range: request.KeyRange{Start: open, End: open}, Rows: rows, Tally: &x.tally}
+				err = what.Run(life, coord)
 			}
 			if life.Err() == nil {
 				x.err, x.ended = err, true

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
@@ -115,12 +116,12 @@ func (r *Replica) Serve(p Peers) {
 	handle(messaging.Compare, func(q *messaging.Request) ([]byte, error) {
 		ctx, cancel := p.Context(q.Deadline)
 		defer cancel()
-		return coordinator.Compare(ctx, r, q.Body, r.cluster.Table)
+		return repair.Compare(ctx, r, q.Body, r.cluster.Table)
 	})
 	handle(messaging.Survey, func(q *messaging.Request) ([]byte, error) {
 		ctx, cancel := p.Context(q.Deadline)
 		defer cancel()
-		return coordinator.Survey(ctx, r, q.Body, r.cluster.Table, func() time.Time { return time.UnixMicro(r.clock.Count()) })
+		return repair.Survey(ctx, r, q.Body, r.cluster.Table, func() time.Time { return time.UnixMicro(r.clock.Count()) })
 	})
 	for _, v := range [...]messaging.Verb{messaging.PaxosPrepare, messaging.PaxosRead, messaging.PaxosPropose, messaging.PaxosCommit} {
 		handle(v, func(q *messaging.Request) ([]byte, error) {

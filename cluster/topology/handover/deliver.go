@@ -7,8 +7,8 @@ import (
 	"log/slog"
 	"slices"
 
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -121,8 +121,8 @@ func (k *Keeper) carryOut(ctx context.Context, s *metadata.State, d *delivery) (
 		}
 		k.fence.Store(&fence{s.Generation, s.Shifted})
 	}
-	sweep := &coordinator.Sweep{Parts: k.parts(s, d), Preview: d.stage == metadata.Doubtful, Window: k.o.Window, Tally: new(coordinator.Tally)}
-	if err := k.o.Coordinator.Sweep(ctx, sweep); err != nil || !d.complete() || sweep.Preview && sweep.Tally.Sent.Load() > 0 {
+	sweep := &repair.Sweep{Parts: k.parts(s, d), Preview: d.stage == metadata.Doubtful, Window: k.o.Window, Tally: new(repair.Tally)}
+	if err := sweep.Run(ctx, k.o.Coordinator); err != nil || !d.complete() || sweep.Preview && sweep.Tally.Sent.Load() > 0 {
 		return false, err
 	}
 	for _, n := range d.up {
@@ -134,7 +134,7 @@ func (k *Keeper) carryOut(ctx context.Context, s *metadata.State, d *delivery) (
 }
 
 // parts returns the repairs of which a delivery consists.
-func (k *Keeper) parts(s *metadata.State, d *delivery) (parts []coordinator.Part) {
+func (k *Keeper) parts(s *metadata.State, d *delivery) (parts []repair.Part) {
 	tables := tablesOf(s, d.keyspace)
 	for _, t := range tables {
 		hasViews := slices.ContainsFunc(tables, func(v *schema.Table) bool { return v.View != nil && v.View.Base == t.ID })
@@ -143,12 +143,12 @@ func (k *Keeper) parts(s *metadata.State, d *delivery) (parts []coordinator.Part
 				// This node needs the writes that it has missed only in two cases. It may be an owner again. Or it may be the only node
 				// that has the old base rows, and so can tell which view rows those writes have made outdated.
 				push := !ring.Has(x.New, k.o.Self.ID) && !hasViews
-				parts = append(parts, coordinator.Part{Table: t, Range: x.Range, Among: k.among(d.up...), Push: push})
+				parts = append(parts, repair.Part{Table: t, Range: x.Range, Among: k.among(d.up...), Push: push})
 				continue
 			}
 			// Each owner is compared separately, so that differences between the owners do not count.
 			for _, n := range x.New {
-				parts = append(parts, coordinator.Part{Table: t, Range: x.Range, Among: k.among(n), Push: true})
+				parts = append(parts, repair.Part{Table: t, Range: x.Range, Among: k.among(n), Push: true})
 			}
 		}
 	}

@@ -47,7 +47,7 @@ type Options struct {
 	Partitioner token.Partitioner
 	Engine      *storage.Engine
 	Coordinator *coordinator.Coordinator
-	// Window has the meaning of coordinator.Sweep.Window.
+	// Window has the meaning of repair.Sweep.Window.
 	Window int64
 	// Clean removes the rows that this node neither owns nor owes.
 	Clean func(context.Context, []*schema.Table) error

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
-	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -68,12 +68,12 @@ func (mb *Service) rebuildKeyspace(ctx context.Context, name string, ranges toke
 		return admin.Argument("The specified range %s is not a range that is owned by this node. Please ensure that all token ranges "+
 			"specified to be rebuilt belong to this node.", mb.opts.Cluster.RangeText(strange[0]))
 	}
-	what := &coordinator.Sweep{Pull: true, Window: mb.opts.SweepWindow}
+	what := &repair.Sweep{Pull: true, Window: mb.opts.SweepWindow}
 	for _, span := range p.Spans() {
 		sources := rebuildSources(mb.opts.Self, span.Replicas, o)
 		chosen := len(sources)
 		sources = sliceutil.Filter(sources, mb.opts.Cluster.Alive)
-		among := mb.opts.Coordinator.PullFrom(sources)
+		among := repair.PullFrom(mb.opts.Coordinator, sources)
 		for _, r := range (token.Ranges{span.Range(by)}).Within(own).Within(ranges) {
 			// System keyspaces are exempt from this check. Their default replication ignores data centers, so the chosen data center may
 			// have no replica of a range.
@@ -84,11 +84,11 @@ func (mb *Service) rebuildKeyspace(ctx context.Context, name string, ranges toke
 				err = errRolesMissed
 			}
 			for _, t := range localdata.TablesOf(s.Snapshot, name) {
-				what.Parts = append(what.Parts, coordinator.Part{Table: t, Range: r, Among: among})
+				what.Parts = append(what.Parts, repair.Part{Table: t, Range: r, Among: among})
 			}
 		}
 	}
-	if err := mb.opts.Coordinator.Sweep(ctx, what); err != nil {
+	if err := what.Run(ctx, mb.opts.Coordinator); err != nil {
 		return admin.Failed("Error while rebuilding node: %v", err)
 	}
 	return err

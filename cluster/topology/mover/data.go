@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -64,7 +65,7 @@ type Data struct {
 	Streams  *stream.Service
 	// Sessions is how many streams are open at once.
 	Sessions int
-	// Window limits the bytes in flight from distant nodes (see coordinator.Sweep.Window). The value 0 turns off all parallel requests,
+	// Window limits the bytes in flight from distant nodes (see repair.Sweep.Window). The value 0 turns off all parallel requests,
 	// including the requests for the Paxos state of the source nodes.
 	Window   int64
 	Receipts Receipts
@@ -155,16 +156,16 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	rest := &coordinator.Sweep{Parts: d.owedParts(s, m), Pull: true, Window: d.Window}
+	rest := &repair.Sweep{Parts: d.owedParts(s, m), Pull: true, Window: d.Window}
 	for _, p := range pieces {
 		if p.streamed {
 			p.sources = p.sources[1:]
 		}
 		if len(p.sources) > 0 {
-			rest.Parts = append(rest.Parts, coordinator.Part{Table: p.table, Range: p.ranges, Among: d.Coordinator.PullFrom(p.sources)})
+			rest.Parts = append(rest.Parts, repair.Part{Table: p.table, Range: p.ranges, Among: repair.PullFrom(d.Coordinator, p.sources)})
 		}
 	}
-	if err := d.Coordinator.Sweep(ctx, rest); err != nil {
+	if err := rest.Run(ctx, d.Coordinator); err != nil {
 		return err
 	}
 	if err := errors.Join(d.learnMarks(ctx, streaming), d.noteGaps(pieces), d.Engine.Sync()); err != nil {
@@ -190,7 +191,7 @@ func (d *Data) keepCounterIDs(copied []*piece) {
 
 // owedParts returns the ranges of a move that this node also copies from nodes that owe their rows. The move does not wait for such a node
 // if it is down, because its debt stays.
-func (d *Data) owedParts(s *metadata.State, m *metadata.Move) (parts []coordinator.Part) {
+func (d *Data) owedParts(s *metadata.State, m *metadata.Move) (parts []repair.Part) {
 	shifts := s.Shifts(m)
 	for _, t := range sorted(d.Engine.Tables()) {
 		for _, debt := range s.Debts[t.Keyspace] {
@@ -201,7 +202,7 @@ func (d *Data) owedParts(s *metadata.State, m *metadata.Move) (parts []coordinat
 			for _, x := range shifts[t.Keyspace] {
 				for _, r := range (token.Ranges{x.Range}).Within(debt.Ranges) {
 					if ring.Has(x.Takers(), d.Self) {
-						parts = append(parts, coordinator.Part{Table: t, Range: r, Among: d.Coordinator.PullFrom([]*ring.Node{holder})})
+						parts = append(parts, repair.Part{Table: t, Range: r, Among: repair.PullFrom(d.Coordinator, []*ring.Node{holder})})
 					}
 				}
 			}

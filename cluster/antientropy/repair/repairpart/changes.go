@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/requests/coordinator"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
@@ -59,7 +59,7 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 			return
 		}
 	}
-	c.since, c.backdated = map[schema.UUID]int64{}, map[schema.UUID][]coordinator.Part{}
+	c.since, c.backdated = map[schema.UUID]int64{}, map[schema.UUID][]repair.Part{}
 	due := c.begun.Add(-fullAfter(c.rs.opts.Settings.AtStart().Duration(tuning.FullRepairInterval), c.ranges[0]))
 	for _, t := range c.tables {
 		if since := changedSince(t, all, due, c.begun); since > 0 {
@@ -69,7 +69,7 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 }
 
 // backdatedIn returns a part to repair for each token at which a replica has received a write with an unusually old timestamp.
-func (c *repairCommand) backdatedIn(t *schema.Table, all []baselines) []coordinator.Part {
+func (c *repairCommand) backdatedIn(t *schema.Table, all []baselines) []repair.Part {
 	var tokens []token.Token
 	since := int64(arrivals.Nothing)
 	for _, of := range all {
@@ -81,8 +81,8 @@ func (c *repairCommand) backdatedIn(t *schema.Table, all []baselines) []coordina
 		}
 	}
 	slices.SortFunc(tokens, token.Token.Compare)
-	return sliceutil.Map(slices.Compact(tokens), func(at token.Token) coordinator.Part {
-		return coordinator.Part{Table: t, Token: &at, Since: since, Among: c.among}
+	return sliceutil.Map(slices.Compact(tokens), func(at token.Token) repair.Part {
+		return repair.Part{Table: t, Token: &at, Since: since, Among: c.among}
 	})
 }
 

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -35,13 +35,13 @@ type repairCommand struct {
 	// These two fields both hold the time at which the command began. The field "started" is read from the monotonic clock, and the field
 	// "begun" from the node's trusted clock.
 	started, begun time.Time
-	// The repair pauses regularly in favor of clients. This factor sets the length of those pauses (see coordinator.Sweep.Rest).
+	// The repair pauses regularly in favor of clients. This factor sets the length of those pauses (see repair.Sweep.Rest).
 	rest int
 	// This map has an entry for each table in which only recent changes are compared. The key is the table id, and the value is the lowest
 	// timestamp that is compared.
 	since map[schema.UUID]int64
 	// backdated lists, for the tables in the map "since", the single tokens at which older data are compared too.
-	backdated map[schema.UUID][]coordinator.Part
+	backdated map[schema.UUID][]repair.Part
 	// allData marks the tables whose repaired SSTables a replica cannot vouch for, so that even an incremental repair must compare them.
 	allData map[schema.UUID]bool
 }
@@ -124,7 +124,7 @@ func (c *repairCommand) carryOut(ctx context.Context, before *ringview.State, lo
 	if err == nil && !c.o.Preview {
 		c.writeStart(ctx)
 	}
-	var tally coordinator.Tally
+	var tally repair.Tally
 	if err == nil {
 		defer c.leave()
 		err = c.conclude(ctx, sessions, before, c.runSessions(ctx, sessions, &tally))

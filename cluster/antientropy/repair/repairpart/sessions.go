@@ -10,14 +10,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/helenusdb/helenus/cluster/requests/coordinator"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// maxSweepParts roughly limits the number of parts in one coordinator.Sweep. A part is one token range of one table. The limit is needed
+// maxSweepParts roughly limits the number of parts in one repair.Sweep. A part is one token range of one table. The limit is needed
 // because the Sweep keeps all its parts in memory.
 const maxSweepParts = 16384
 
@@ -30,7 +30,7 @@ type repairJob struct {
 }
 
 // runSessions runs the sessions of a repair. It handles many sessions at a time, so that they share their network round trips.
-func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSession, tally *coordinator.Tally) error {
+func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSession, tally *repair.Tally) error {
 	if c.run.scheduled {
 		c.findChanges(ctx, sessions)
 	} else {
@@ -61,7 +61,7 @@ func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSessi
 
 // This method repairs all of the command's tables in the given sessions. It calls the callback "finished" for each session that has ended.
 // These calls never overlap.
-func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, tally *coordinator.Tally, finished func(*repairSession)) (err error) {
+func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, tally *repair.Tally, finished func(*repairSession)) (err error) {
 	what := c.newSweep(tally)
 	var jobs, jobOf []*repairJob
 	open := map[*repairSession]int{}
@@ -70,7 +70,7 @@ func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, ta
 		for _, t := range c.tables {
 			j := &repairJob{session: s, table: t, open: len(ranges) + len(c.backdated[t.ID])}
 			for _, r := range ranges {
-				what.Parts, jobOf = append(what.Parts, coordinator.Part{Table: t, Range: r, Since: c.since[t.ID], Among: c.among}), append(jobOf, j)
+				what.Parts, jobOf = append(what.Parts, repair.Part{Table: t, Range: r, Since: c.since[t.ID], Among: c.among}), append(jobOf, j)
 			}
 			for _, part := range c.backdated[t.ID] { // a scheduled repair has only one session
 				what.Parts, jobOf = append(what.Parts, part), append(jobOf, j)
@@ -97,7 +97,7 @@ func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, ta
 		return c.finishRounds(ctx, what, jobOf)
 	}
 	if what.Only != request.Unrepaired {
-		return c.rs.opts.Coordinator.Sweep(ctx, what)
+		return what.Run(ctx, c.rs.opts.Coordinator)
 	}
 	if err := c.sweepIncrement(ctx, *what, request.AllData); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, ta
 }
 
 // sweepIncrement runs those parts of an incremental repair that must compare the given kind of data.
-func (c *repairCommand) sweepIncrement(ctx context.Context, whole coordinator.Sweep, only request.RepairState) error {
+func (c *repairCommand) sweepIncrement(ctx context.Context, whole repair.Sweep, only request.RepairState) error {
 	var places []int
 	some := whole
 	some.Only, some.Parts, some.Ended = only, nil, func(part int) { whole.Ended(places[part]) }
@@ -115,16 +115,16 @@ func (c *repairCommand) sweepIncrement(ctx context.Context, whole coordinator.Sw
 			some.Parts, places = append(some.Parts, p), append(places, i)
 		}
 	}
-	return c.rs.opts.Coordinator.Sweep(ctx, &some)
+	return some.Run(ctx, c.rs.opts.Coordinator)
 }
 
-// newSweep returns a coordinator.Sweep that has the command's options, but no tables or ranges to compare yet.
-func (c *repairCommand) newSweep(tally *coordinator.Tally) *coordinator.Sweep {
+// newSweep returns a repair.Sweep that has the command's options, but no tables or ranges to compare yet.
+func (c *repairCommand) newSweep(tally *repair.Tally) *repair.Sweep {
 	p, whole := c.rs.opts.Partitioner, 0.0
 	for _, r := range c.ranges {
 		whole += p.Share(r)
 	}
-	what := &coordinator.Sweep{
+	what := &repair.Sweep{
 		Preview: c.o.Preview, Pull: c.o.Pull, Only: c.only(), Tally: tally, Threads: c.o.JobThreads, Window: c.rs.opts.SweepWindow, Rest: c.rest,
 		Excused: c.rs.awaitDrop, Reached: func(r token.Range) {
 			if whole > 0 {
@@ -143,7 +143,7 @@ func (c *repairCommand) newSweep(tally *coordinator.Tally) *coordinator.Sweep {
 
 // finishRounds carries out nodetool repair --paxos-only. Instead of comparing rows, it finishes the undecided Paxos rounds in each table
 // and range that the given Sweep lists.
-func (c *repairCommand) finishRounds(ctx context.Context, what *coordinator.Sweep, jobOf []*repairJob) error {
+func (c *repairCommand) finishRounds(ctx context.Context, what *repair.Sweep, jobOf []*repairJob) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(what.Threads)
 	var reporting sync.Mutex

@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin/metrics"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint/hintpart"
+	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
@@ -110,19 +111,19 @@ func (h *Host) repair(ctx context.Context, t *schema.Table) error {
 	if len(before.Moves) > 0 {
 		return metadata.ErrMoving
 	}
-	sweep := &coordinator.Sweep{Window: h.opts.SweepWindow}
+	sweep := &repair.Sweep{Window: h.opts.SweepWindow}
 	for _, r := range whole {
 		for _, x := range h.opts.Cluster.Nodes() {
 			if err := h.opts.Replica.FinishRounds(ctx, h.opts.Coordinator, x, t, r); err != nil {
 				return fmt.Errorf("finish the conditional writes: %w", err)
 			}
 		}
-		sweep.Parts = append(sweep.Parts, coordinator.Part{Table: t, Range: r})
+		sweep.Parts = append(sweep.Parts, repair.Part{Table: t, Range: r})
 	}
 	if !h.opts.Cluster.HasPeers() {
 		return nil
 	}
-	if err := h.opts.Coordinator.Sweep(ctx, sweep); err != nil {
+	if err := sweep.Run(ctx, h.opts.Coordinator); err != nil {
 		return err
 	}
 	if h.opts.Cluster.MovedSince(before) {

@@ -1,4 +1,4 @@
-package coordinator
+package repair
 
 import (
 	"bytes"
@@ -119,10 +119,10 @@ func (r *repair) recheckPartition(key []byte) error {
 func (r *repair) inFull(keys request.KeyRange) error {
 	all := *r.Repair
 	all.Range, all.Only = keys, request.AllData
-	begun := r.c.clock.Now()
-	err := r.c.Repair(r.ctx, &all)
+	begun := r.c.Clock.Now()
+	err := all.Run(r.ctx, r.c.Coordinator)
 	// A throttled repair pauses in proportion to its working time. The nested repair above has already paused for its own work. So the
 	// nested repair's duration counts as waiting time, which causes no second pause.
-	r.waited += r.c.clock.Now().Sub(begun)
+	r.waited += r.c.Clock.Now().Sub(begun)
 	return err
 }

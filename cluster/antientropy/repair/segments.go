@@ -1,4 +1,4 @@
-package coordinator
+package repair
 
 import (
 	"bytes"
@@ -42,7 +42,7 @@ const sparsePart = 8
 //
 // The parameter "pull" is true for a repair that only writes to this node. Such a repair ignores the replicas that have no data in the
 // range.
-func (c *Coordinator) segments(keys request.KeyRange, all []witness, pull bool) (out []segment, rest *request.KeyRange) {
+func (c *node) segments(keys request.KeyRange, all []witness, pull bool) (out []segment, rest *request.KeyRange) {
 	if slices.ContainsFunc(all, func(w witness) bool { return len(w.marks) == 0 }) {
 		return []segment{{keys: keys}}, nil
 	}
@@ -90,7 +90,7 @@ func (c *Coordinator) segments(keys request.KeyRange, all []witness, pull bool) 
 // compareGuides orders the replicas that have sent checksums for a range. The first replica in this order decides where the range is cut
 // into segments. The replica that stopped reading earliest comes first. If two stopped at the same position, the replica with more data
 // comes first.
-func (c *Coordinator) compareGuides(a, b witness) int {
+func (c *node) compareGuides(a, b witness) int {
 	x, y := a.last(), b.last()
 	switch {
 	case bytes.Equal(x.key, y.key):
@@ -106,7 +106,7 @@ func (c *Coordinator) compareGuides(a, b witness) int {
 //
 // The parameter "weight" is the approximate size of the range's data in bytes. If this node has only a small fraction of that size, this
 // node is left out of the comparison too. It will copy the rows instead, from the replicas in the result "sources".
-func (c *Coordinator) pullFrom(all []witness, weight int64) (compared []witness, sources []*ring.Node) {
+func (c *node) pullFrom(all []witness, weight int64) (compared []witness, sources []*ring.Node) {
 	sparse := false
 	for _, w := range all {
 		last := w.last()

@@ -1,10 +1,11 @@
-package coordinator
+package repair
 
 import (
 	"bytes"
 	"context"
 	"encoding/binary"
 
+	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -34,16 +35,15 @@ const (
 )
 
 // asIs is a flag in the RepairState byte of a request. It encodes request.Read.AsIs, which asks a replica for its rows even if the replica
-// has lost some. An older version does not know the flag, so it is sent only to a replica that has answered ErrLacking.
+// has lost some. It is sent only to a replica that has answered ErrLacking.
 const asIs = 0x80
 
-// withSince is a flag in the step byte of a request. It says that request.Read.Since follows the RepairState, as a uvarint. A node that
-// runs an older version rejects a request with this flag.
+// withSince is a flag in the step byte of a request. It says that request.Read.Since follows the RepairState, as a uvarint.
 const withSince = 0x80
 
 // Compare answers one step of a repair's comparison. The reply is empty if the data have grown since the first step, askOutline, and no
 // longer fit into one reply.
-func Compare(ctx context.Context, r Replica, body []byte, table func(schema.UUID) *schema.Table) ([]byte, error) {
+func Compare(ctx context.Context, r coordinator.Replica, body []byte, table func(schema.UUID) *schema.Table) ([]byte, error) {
 	in := row.Reader{B: body}
 	step, only, since := in.Byte(), in.Byte(), int64(0)
 	if step&withSince != 0 {
@@ -58,7 +58,7 @@ func Compare(ctx context.Context, r Replica, body []byte, table func(schema.UUID
 		return nil, err
 	}
 	if rd.Table == nil {
-		return nil, errNoTable
+		return nil, coordinator.ErrNoTable
 	}
 	rd.Since = since
 	rd.ForRepair, rd.Only, rd.AsIs = true, request.RepairState(only&^asIs), only&asIs != 0
@@ -83,7 +83,7 @@ func appendCompare(dst []byte, step byte, numbers []uint64, rd *request.Read) []
 	return request.AppendRead(dst, rd)
 }
 
-func compare(ctx context.Context, r Replica, step byte, numbers []uint64, rd *request.Read) ([]byte, error) {
+func compare(ctx context.Context, r coordinator.Replica, step byte, numbers []uint64, rd *request.Read) ([]byte, error) {
 	b, err := r.Answer(ctx, nil, rd)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package coordinator
+package repair
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -73,10 +74,11 @@ const (
 	surveyTries = 2
 )
 
-// Sweep repairs many ranges with few round trips. It first asks the replicas for checksums, with Survey requests. It then runs Repair on
-// the subranges whose checksums differ. It also runs Repair on the ranges for which it got no checksums, for example because a replica
+// Run repairs many ranges with few round trips. It first asks the replicas for checksums, with Survey requests. It then runs a Repair on
+// the subranges whose checksums differ. It also runs a Repair on the ranges for which it got no checksums, for example because a replica
 // does not answer in time.
-func (c *Coordinator) Sweep(ctx context.Context, what *Sweep) error {
+func (what *Sweep) Run(ctx context.Context, by Coordinator) error {
+	c := nodeOf(by)
 	s := &sweep{Sweep: *what, c: c, window: newWindow(max(what.Threads, 1), what.Window), open: make([]int, len(what.Parts))}
 	if s.Tally == nil {
 		s.Tally = new(Tally)
@@ -104,7 +106,7 @@ func (c *Coordinator) Sweep(ctx context.Context, what *Sweep) error {
 // sweep is the progress of one Sweep.
 type sweep struct {
 	Sweep
-	c       *Coordinator
+	c       *node
 	window  *window
 	running sync.WaitGroup
 	fail    context.CancelCauseFunc
@@ -158,7 +160,7 @@ func (s *sweep) plan() (groups []*surveyGroup) {
 			threads[part.Table.ID] = len(threads) % s.window.threads
 		}
 		s.open[i]++
-		r := repair{p: s.c.cluster.Placement(part.Table), left: part.keys()}
+		r := repair{p: s.c.Cluster.Placement(part.Table), left: part.keys()}
 		for last := r.p == nil; !last; {
 			x := stretch{part: i, placement: r.p}
 			var nodes []*ring.Node
@@ -284,11 +286,11 @@ func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
 // for each range. The result is nil if no checksums can be obtained for the first range.
 func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 	for try := 1; len(g.nodes) > 1; try++ {
-		q := &survey{only: g.Only, rows: surveyRows, rest: g.Rest, weight: g.weight, time: g.c.timeouts.Load().Range / 3}
+		q := &survey{only: g.Only, rows: surveyRows, rest: g.Rest, weight: g.weight, time: g.c.Timeouts().Range / 3}
 		if g.Rest > 0 {
 			q.rows = gentleRows
 		}
-		now := g.c.time.Trusted().Unix()
+		now := g.c.Time.Trusted().Unix()
 		for i := 0; i < min(g.stretches, len(g.left)) && g.holds(&g.left[i], i == 0); i++ {
 			part := &g.Parts[g.left[i].part]
 			q.reads = append(q.reads, &request.Read{Table: part.Table, Range: g.left[i].keys, Now: now, Since: part.Since})
@@ -300,7 +302,7 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 		if err == nil {
 			return profiles
 		}
-		if !isSilent(err) || try == surveyTries || g.c.sleep(ctx, repairPause) != nil {
+		if !coordinator.IsSilent(err) || try == surveyTries || g.c.sleep(ctx, repairPause) != nil {
 			break
 		}
 	}
@@ -311,7 +313,7 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 // lookup and returns true. The parameter "anew" forces the lookup even then.
 func (g *surveyGroup) holds(x *stretch, anew bool) bool {
 	part := &g.Parts[x.part]
-	r := repair{p: g.c.cluster.Placement(part.Table), left: x.keys}
+	r := repair{p: g.c.Cluster.Placement(part.Table), left: x.keys}
 	if r.p == nil || r.p == x.placement && !anew {
 		return r.p != nil
 	}
@@ -327,7 +329,7 @@ func (g *surveyGroup) holds(x *stretch, anew bool) bool {
 // ask sends a request for checksums to the group's nodes.
 func (g *surveyGroup) ask(ctx context.Context, q *survey, epoch uint64) ([][]profile, error) {
 	c, nodes, profiles := g.c, g.nodes, make([][]profile, len(g.nodes))
-	m := messaging.Message{Verb: messaging.Survey, Body: q.append(nil), Timeout: c.timeouts.Load().Range, Epoch: epoch}
+	m := messaging.Message{Verb: messaging.Survey, Body: q.append(nil), Timeout: c.Timeouts().Range, Epoch: epoch}
 	took := make([]time.Duration, len(nodes))
 	r := repair{Repair: &Repair{Lane: g.Lane}, c: c, ctx: ctx}
 	return profiles, r.each(nodes, func(i int, done func([]byte, error)) {
@@ -339,16 +341,16 @@ func (g *surveyGroup) ask(ctx context.Context, q *survey, epoch uint64) ([][]pro
 			// is done.
 			g.window.own <- struct{}{}
 			defer func() { <-g.window.own }()
-			err := c.fenced(epoch, func() (err error) {
-				b, err = own.answer(ctx, c.local, c.clock.Now)
+			err := c.Fenced(epoch, func() (err error) {
+				b, err = own.answer(ctx, c.Replica, c.Clock.Now)
 				return err
 			})
 			done(b, err)
 			return
 		}
-		begun := c.clock.Now()
-		c.call(nodes[i], m, func(b []byte, err error) {
-			took[i] = c.clock.Now().Sub(begun)
+		begun := c.Clock.Now()
+		c.Call(nodes[i], m, func(b []byte, err error) {
+			took[i] = c.Clock.Now().Sub(begun)
 			g.Tally.Compared.Add(int64(len(m.Body) + len(b)))
 			done(b, err)
 		})
@@ -404,7 +406,7 @@ func (s *sweep) reconcile(ctx context.Context, j job, hasty bool) error {
 	}
 	if s.Rest > 0 {
 		what.Rest = func(worked time.Duration) time.Duration {
-			return s.window.rest(s.c.clock.Now(), worked*time.Duration(s.Rest))
+			return s.window.rest(s.c.Clock.Now(), worked*time.Duration(s.Rest))
 		}
 		if !s.window.far() {
 			what.Rows = gentleRows
@@ -413,7 +415,7 @@ func (s *sweep) reconcile(ctx context.Context, j job, hasty bool) error {
 	if j.sources != nil && !s.Preview && s.Only == request.AllData {
 		what.source = s.window.nearest(j.sources)
 	}
-	err := s.c.Repair(ctx, what)
+	err := what.Run(ctx, s.c.Coordinator)
 	if err == nil {
 		reach(j.keys.End.Token)
 	}

@@ -1,4 +1,4 @@
-package coordinator
+package repair
 
 import (
 	"bytes"
@@ -9,11 +9,13 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -31,11 +33,11 @@ import (
 // sweptRing has replicas with real engines in a synctest bubble. Each is a replica of everything, and the first
 // coordinates. The others are farTripTime away.
 type sweptRing struct {
-	t        *testing.T
-	table    *schema.Table
-	replicas []*sweptReplica
-	coord    *Coordinator
-	since    int64 // Part.Since of the sweeps
+	t         *testing.T
+	table     *schema.Table
+	replicas  []*sweptReplica
+	placement *ring.Placement
+	since     int64 // Part.Since of the sweeps
 
 	mu sync.Mutex // guards the rest
 	// linkFree is when the link has sent the answers so far, at byteTime for each byte.
@@ -45,7 +47,7 @@ type sweptRing struct {
 }
 
 type sweptReplica struct {
-	Replica
+	coordinator.Replica
 	engine    *storage.Engine
 	node      *ring.Node
 	noSurveys bool
@@ -81,10 +83,7 @@ func newSweptRingIn(t *testing.T, nodes int, dir string) *sweptRing {
 		members, r.replicas = append(members, n), append(r.replicas, &sweptReplica{engine: e, node: n, ring: r})
 	}
 	s, _ := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": fmt.Sprint(nodes)})
-	p := ring.NewPlacement(ring.New(members), s, members[0])
-	r.coord = newCoordinator(rig{
-		Self: members[0], Replica: r.replicas[0], Net: r, Placed: func(*schema.Table) *ring.Placement { return p },
-	})
+	r.placement = ring.NewPlacement(ring.New(members), s, members[0])
 	t.Cleanup(func() { time.Sleep(time.Hour) }) // for the answers that nobody waits for
 	return r
 }
@@ -107,10 +106,37 @@ func (x *sweptReplica) Answer(ctx context.Context, dst []byte, rd *request.Read)
 	return b, err
 }
 
-func (r *sweptRing) Alive(*ring.Node) bool { return true }
+// farTripTime is the round trip to the other replicas.
+const farTripTime = 200 * time.Millisecond
 
-func (r *sweptRing) Call(to netip.AddrPort, m messaging.Message, done func([]byte, error)) {
-	x, table, deadline := r.replicas[to.Port()], func(schema.UUID) *schema.Table { return r.table }, time.Now().Add(m.Timeout)
+// bubbleTime is the virtual time of a synctest bubble.
+type bubbleTime struct{ coordinator.Time }
+
+func (bubbleTime) Now() time.Time     { return time.Now() }
+func (bubbleTime) Trusted() time.Time { return time.Now() }
+
+func (bubbleTime) AfterFunc(d time.Duration, f func()) func() {
+	t := time.AfterFunc(d, f)
+	return func() { t.Stop() }
+}
+
+// These methods make the ring a Coordinator and a coordinator.Cluster. Its nodes never move or truncate.
+
+func (r *sweptRing) Locals() coordinator.Locals {
+	own := r.replicas[0]
+	return coordinator.Locals{Self: own.node, Partitioner: token.Murmur3{}, Replica: own, Clock: bubbleTime{}, Time: bubbleTime{}, Cluster: r}
+}
+
+func (r *sweptRing) Table(schema.UUID) *schema.Table               { return r.table }
+func (r *sweptRing) Placement(*schema.Table) *ring.Placement       { return r.placement }
+func (r *sweptRing) Fence() uint64                                 { return 0 }
+func (r *sweptRing) Timeouts() coordinator.Timeouts                { return coordinator.Timeouts{}.WithDefaults() }
+func (r *sweptRing) Fenced(_ uint64, operation func() error) error { return operation() }
+func (r *sweptRing) Depart() *atomic.Int64                         { return new(atomic.Int64) }
+func (r *sweptRing) RefuseCopy(schema.UUID, time.Time) error       { return nil }
+
+func (r *sweptRing) Call(to *ring.Node, m messaging.Message, done func([]byte, error)) {
+	x, table, deadline := r.replicas[to.Internode.Port()], func(schema.UUID) *schema.Table { return r.table }, time.Now().Add(m.Timeout)
 	time.AfterFunc(farTripTime, func() {
 		var b []byte
 		var err error
@@ -175,7 +201,7 @@ func (r *sweptRing) sweep(what Sweep) time.Duration {
 		what.Parts = append(what.Parts, Part{Table: r.table, Range: rg, Since: r.since})
 	}
 	what.Reached, what.Ended = func(rg token.Range) { share += by.Share(rg) }, func(int) { ended++ }
-	if err := r.coord.Sweep(r.t.Context(), &what); err != nil || ended != len(what.Parts) || math.Abs(share-1) > 1e-6 {
+	if err := what.Run(r.t.Context(), r); err != nil || ended != len(what.Parts) || math.Abs(share-1) > 1e-6 {
 		r.t.Errorf("%d parts and %f of the ring are repaired: %v", ended, share, err)
 	}
 	return time.Since(begun)
@@ -374,7 +400,7 @@ func FuzzSurvey(f *testing.F) {
 			t.Errorf("reply %x", reply)
 		}
 		if profiles, _, err := decodeProfiles(b, 1); err == nil {
-			c := newCoordinator(rig{})
+			c := &node{Locals: coordinator.Locals{Partitioner: token.Murmur3{}}}
 			if segments, _ := c.segments(request.KeyRange{}, []witness{{profile: profiles[0]}, {profile: profiles[0]}}, false); len(segments) == 0 {
 				t.Error("a range has no segments")
 			}

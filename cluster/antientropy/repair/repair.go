@@ -1,16 +1,17 @@
-package coordinator
+package repair
 
 import (
 	"bytes"
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/requests/coordinator"
+	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -95,15 +96,13 @@ const (
 // errGrown means that the rows being compared have grown during the comparison, and no longer fit into one reply.
 var errGrown = errors.New("a partition grows faster than it can be compared")
 
-// ErrTruncating means that the table is being truncated, so the rows being compared may already be gone. Their comparison begins again.
-var ErrTruncating = errors.New("the table is being truncated")
-
-// Repair repairs a range of a table in pieces of a few thousand rows. For each piece it compares the replicas' hashes, sends each replica
+// Run repairs a range of a table in pieces of a few thousand rows. For each piece it compares the replicas' hashes, sends each replica
 // what it lacks, and waits for the acknowledgements. Tombstones older than gc_grace_seconds are ignored, unless they delete a row that
 // another replica has. During a move, pending replicas receive the repaired rows too.
 //
 // Source: org.apache.cassandra.repair.RepairJob. Unlike in Cassandra, the depth of the hash trees adapts to the data.
-func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
+func (what *Repair) Run(ctx context.Context, by Coordinator) error {
+	c := nodeOf(by)
 	r := &repair{Repair: what, c: c, ctx: ctx, layout: row.NewLayout(what.Table), left: what.Range}
 	usual := cmp.Or(what.Rows, pieceRows)
 	r.rows = usual
@@ -111,7 +110,7 @@ func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 		r.Tally = new(Tally)
 	}
 	for try := 1; ; try++ {
-		r.begun, r.waited = c.clock.Now(), 0
+		r.begun, r.waited = c.Clock.Now(), 0
 		more, err := r.next()
 		switch {
 		case err == nil && !more:
@@ -135,12 +134,12 @@ func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 			return ctx.Err()
 		case r.hasty && errors.Is(err, messaging.ErrTimeout):
 			return err
-		case errors.Is(err, ErrTruncating):
+		case errors.Is(err, coordinator.ErrTruncating):
 			try = 0
 			if err := c.sleep(ctx, repairPause/10); err != nil {
 				return err
 			}
-		case try >= lackingTries, try >= repairTries && !IsLacking(err), r.Pull && IsLacking(err), !isSilent(err) && !errors.Is(err, errGrown):
+		case try >= lackingTries, try >= repairTries && !coordinator.IsLacking(err), r.Pull && coordinator.IsLacking(err), !coordinator.IsSilent(err) && !errors.Is(err, errGrown):
 			return err
 		case errors.Is(err, errGrown):
 			r.rows = max(r.rows/8, 1)
@@ -158,26 +157,13 @@ func (r *repair) rest() error {
 	if r.Rest == nil {
 		return nil
 	}
-	return r.c.sleep(r.ctx, r.Rest(r.c.clock.Now().Sub(r.begun)-r.waited))
-}
-
-// sleep waits for d by the coordinator's clock, or until ctx is done.
-func (c *Coordinator) sleep(ctx context.Context, d time.Duration) error {
-	over := make(chan struct{})
-	stop := c.clock.AfterFunc(d, func() { close(over) })
-	defer stop()
-	select {
-	case <-over:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return r.c.sleep(r.ctx, r.Rest(r.c.Clock.Now().Sub(r.begun)-r.waited))
 }
 
 // repair is the progress of one Repair.
 type repair struct {
 	*Repair
-	c      *Coordinator
+	c      *node
 	ctx    context.Context //nolint:containedctx // of one call
 	layout *row.Layout
 	// left is the part of the range that has not been repaired yet.
@@ -210,7 +196,7 @@ type repair struct {
 // This method repairs the first rows of the remaining range, as many as fit into one comparison. It returns true if more of the range may
 // be left.
 func (r *repair) next() (more bool, err error) {
-	if r.p = r.c.cluster.Placement(r.Table); r.p == nil {
+	if r.p = r.c.Cluster.Placement(r.Table); r.p == nil {
 		return false, nil // there is no such keyspace any more
 	}
 	if r.source != nil && !r.copied {
@@ -219,7 +205,7 @@ func (r *repair) next() (more bool, err error) {
 			return false, err
 		}
 	}
-	rd := &request.Read{Table: r.Table, Now: r.c.time.Trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only, Since: r.Since}
+	rd := &request.Read{Table: r.Table, Now: r.c.Time.Trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only, Since: r.Since}
 	if r.shadowed != nil || r.surplus != nil {
 		rd.Now = beforeAnyPurge(r.Table)
 	}
@@ -259,7 +245,8 @@ func (r *repair) span() (rg request.KeyRange, replicas []*ring.Node, last bool) 
 				continue
 			}
 		}
-		if rg, some := cut(r.left, x); some {
+		rg = coordinator.Clip(r.left, x)
+		if rg.Start.Open || rg.End.Open || rg.Start.Token.Compare(rg.End.Token) <= 0 {
 			return rg, x.Replicas, x.OpenEnd || !r.left.End.Open && !x.End.Less(r.left.End.Token)
 		}
 		break
@@ -386,7 +373,7 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 		lacks[i] = r.watchOld(rd, answer.Diff(r.layout, merged, theirs, nil, false))
 	}
 	defer r.c.Depart().Add(-1)
-	if err := r.c.refuseCopy(r.Table.ID, r.begun); err != nil {
+	if err := r.c.RefuseCopy(r.Table.ID, r.begun); err != nil {
 		return err
 	}
 	return r.send(lacks)
@@ -422,13 +409,17 @@ func (r *repair) send(lacks [][]request.Mutation) error {
 			done(nil, nil)
 		case r.c.isSelf(nodes[i]):
 			if !r.Preview {
-				s, err := r.c.applyHere(r.p.Epoch, ms, true)
+				var s unsynced.Sync
+				err := r.c.Fenced(r.p.Epoch, func() (err error) {
+					s, err = r.c.Replica.ApplyDecided(stuck.BatchOrRepair, ms)
+					return err
+				})
 				unsynced.Then(s, err, func(err error) { done(nil, err) })
 				return
 			}
 			done(nil, nil)
 		default:
-			m := messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}
+			m := messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: r.c.Timeouts().Write, Epoch: r.p.Epoch}
 			r.Tally.Sent.Add(int64(len(m.Body)))
 			if r.Preview {
 				done(nil, nil)
@@ -452,14 +443,15 @@ func (r *repair) ask(n *ring.Node, step byte, numbers []uint64, rd *request.Read
 		rd = &own
 	}
 	if r.c.isSelf(n) {
-		if err := r.c.current(r.p.Epoch); err != nil {
-			done(nil, err)
-			return
-		}
-		done(compare(r.ctx, r.c.local, step, numbers, rd))
+		var b []byte
+		err := r.c.Fenced(r.p.Epoch, func() (err error) {
+			b, err = compare(r.ctx, r.c.Replica, step, numbers, rd)
+			return err
+		})
+		done(b, err)
 		return
 	}
-	m := messaging.Message{Verb: messaging.Compare, Body: appendCompare(nil, step, numbers, rd), Timeout: r.c.timeouts.Load().Range, Epoch: r.p.Epoch}
+	m := messaging.Message{Verb: messaging.Compare, Body: appendCompare(nil, step, numbers, rd), Timeout: r.c.Timeouts().Range, Epoch: r.p.Epoch}
 	r.Tally.Compared.Add(int64(len(m.Body)))
 	r.call(n, m, func(b []byte, err error) {
 		if step >= askParts {
@@ -473,10 +465,10 @@ func (r *repair) ask(n *ring.Node, step byte, numbers []uint64, rd *request.Read
 
 // call sends a request to another node, and reports the latency of the answer to the callback r.heard.
 func (r *repair) call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
-	begun := r.c.clock.Now()
-	r.c.call(n, m, func(b []byte, err error) {
+	begun := r.c.Clock.Now()
+	r.c.Call(n, m, func(b []byte, err error) {
 		if err == nil && r.heard != nil {
-			r.heard(n, r.c.clock.Now().Sub(begun))
+			r.heard(n, r.c.Clock.Now().Sub(begun))
 		}
 		done(b, err)
 	})
@@ -520,14 +512,14 @@ func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, er
 		enter(self)
 	}
 	for range nodes {
-		idle := r.c.clock.Now()
+		idle := r.c.Clock.Now()
 		select {
 		case x := <-replies:
-			if r.waited += r.c.clock.Now().Sub(idle); x.err == nil {
+			if r.waited += r.c.Clock.Now().Sub(idle); x.err == nil {
 				x.err = take(x.i, x.b)
 			}
 			if x.err != nil {
-				return &ReplicaError{Node: nodes[x.i], Err: x.err}
+				return &coordinator.ReplicaError{Node: nodes[x.i], Err: x.err}
 			}
 			if l := lane(nodes[x.i]); len(waiting[l]) > 0 {
 				next := waiting[l][0]
@@ -540,15 +532,3 @@ func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, er
 	}
 	return nil
 }
-
-// ReplicaError names the replica that made a repair fail.
-type ReplicaError struct {
-	Node *ring.Node
-	Err  error
-}
-
-// Error implements error.
-func (e *ReplicaError) Error() string { return fmt.Sprintf("%v: %v", e.Node.Internode, e.Err) }
-
-// Unwrap returns the reason.
-func (e *ReplicaError) Unwrap() error { return e.Err }

@@ -1,4 +1,4 @@
-package coordinator
+package repair
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -94,7 +95,7 @@ func (s *survey) append(dst []byte) []byte {
 }
 
 // Survey answers a Survey request, which asks for the checksums of many ranges. The function "now" reads a monotonic clock.
-func Survey(ctx context.Context, r Replica, body []byte, table func(schema.UUID) *schema.Table, now func() time.Time) ([]byte, error) {
+func Survey(ctx context.Context, r coordinator.Replica, body []byte, table func(schema.UUID) *schema.Table, now func() time.Time) ([]byte, error) {
 	in := row.Reader{B: body}
 	only := in.Byte()
 	number := func(most int64) int64 { return int64(min(in.Uvarint(), uint64(most))) }
@@ -124,7 +125,7 @@ func Survey(ctx context.Context, r Replica, body []byte, table func(schema.UUID)
 // This method runs the survey on a replica and returns the encoded reply. The reply begins with the duration of the survey in microseconds
 // (8 bytes). One profile follows for each read that the replica has reached. A profile consists of the number of marks, followed by the
 // marks. A mark consists of a key with its length, a checksum (8 bytes), a weight, and a count of skipped partitions.
-func (s *survey) answer(ctx context.Context, r Replica, now func() time.Time) ([]byte, error) {
+func (s *survey) answer(ctx context.Context, r coordinator.Replica, now func() time.Time) ([]byte, error) {
 	x := &surveyor{survey: s, replica: r, now: now, begun: now()}
 	out := make([]byte, 8)
 	for i, rd := range s.reads {
@@ -174,7 +175,7 @@ func decodeProfiles(b []byte, reads int) (out []profile, took time.Duration, err
 // surveyor holds a replica's progress while it computes the checksums for one Survey request.
 type surveyor struct {
 	*survey
-	replica Replica
+	replica coordinator.Replica
 	now     func() time.Time
 	begun   time.Time
 	buf     []byte

@@ -1,4 +1,4 @@
-package coordinator
+package repair
 
 import (
 	"bytes"
@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -76,7 +77,7 @@ func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts [
 	if err != nil {
 		// A node may have refused because of the size of its answer. The error is therefore marked as errGrown. That makes
 		// the repair try again with fewer rows at a time, and the new attempt may not need askAll.
-		if !isSilent(err) {
+		if !coordinator.IsSilent(err) {
 			err = errors.Join(err, errGrown)
 		}
 		return nil, nil, err
@@ -132,7 +133,7 @@ func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	for i := range order {
 		order[i] = i
 	}
-	rank := func(n *ring.Node) int { return slices.Index([]bool{r.c.isSelf(n), n.DC == r.c.self.DC, true}, true) }
+	rank := func(n *ring.Node) int { return slices.Index([]bool{r.c.isSelf(n), n.DC == r.c.Self.DC, true}, true) }
 	slices.SortStableFunc(order, func(i, j int) int { return rank(r.nodes[i]) - rank(r.nodes[j]) })
 	from := make([][]uint64, len(has))
 	seen := map[answer.Element]bool{}

@@ -1,4 +1,4 @@
-package coordinator
+package repair
 
 import (
 	"bytes"
@@ -53,5 +53,5 @@ func (r *repair) unshadow() error {
 		again.shadowed[string(at.Key)] = true
 	}
 	r.old = nil
-	return r.c.Repair(r.ctx, &again)
+	return again.Run(r.ctx, r.c.Coordinator)
 }
