@@ -19,7 +19,7 @@ var refillBugs = []bug{
 	{"refill: a node without marks has purged nothing", marking, "; !keeps {", "; false {", nodes, promise},
 	{"refill: marks are not passed on", "cluster/tables/tableevents/peers.go", "&& g.Exists(id) {", "&& !g.Exists(id) {", nodes, promise},
 	{"refill: marks stay low after a rolling upgrade", marks, "err := g.cover(t.ID); err != nil", "err := error(nil); t == nil", nodes, promise},
-	{"refill: marks leave with a node", mover + "data.go", "d.learnMarks(ctx, streaming)", "d.learnMarks(ctx, streaming[:0])", nodes, "TestPurgeDuringMove"},
+	{"refill: marks leave with a node", mover + "bootstrap.go", "d.learnMarks(ctx, streaming)", "d.learnMarks(ctx, streaming[:0])", nodes, "TestPurgeDuringMove"},
 	{"refill: marks of counters are ordinary", marking, "if t.Counter {", "if false {", ageTests, "TestRefillOfEachKind"},
 	{"refill: marks in memory count as saved", marks, "ok && timestamp <= saved.(int64)", "ok && saved == nil || timestamp <= known.PurgeMark(table)", "./cluster/tables/tableevents", "TestMarkAfterFullDisk"},
 	{"refill: tombstones that can be purged are not fetched", repairFolder + "repair.go", " || r.surplus != nil {", " {", nodes, promise},

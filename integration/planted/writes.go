@@ -1,7 +1,7 @@
 package main
 
 const (
-	ballotTime = coordinator + "ballottime.go"
+	ballotTime = coordinator + "paxosballots.go"
 	writeTests = "./internal/nodetests/writetest"
 )
 

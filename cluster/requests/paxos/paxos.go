@@ -1,4 +1,5 @@
-// Package paxos defines the acceptor's State and the messages of per-partition Paxos. It does no I/O.
+// Package paxos defines the acceptor's State and the messages of per-partition Paxos. It does no I/O. The proposer is in
+// coordinator/paxosproposer.go, and the acceptor in replica/paxos.go.
 //
 // A change takes three steps, each on a majority of the partition's replicas (in one data center for LOCAL_SERIAL). In Prepare, the
 // replicas promise to refuse older ballots and report their state. In Propose, they accept the change. In Commit, they apply it. A

@@ -18,7 +18,7 @@ import (
 )
 
 // round runs Paxos for one operation on a partition. The steps are prepare, read, decide, propose and commit. The functions in
-// shortround.go combine or skip steps where that is safe. After a conflict the round retries with a new ballot. Package paxos explains the
+// paxosread.go combine or skip steps where that is safe. After a conflict the round retries with a new ballot. Package paxos explains the
 // protocol. Source: org.apache.cassandra.service.paxos.Paxos.
 type round struct {
 	c   *Coordinator
