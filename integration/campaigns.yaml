@@ -139,7 +139,8 @@ campaigns:
     schedule: nightly
     seeds: 500
     batch: 50 # a process that runs thousands of seeds grows to over 12 GB
-    tests: [cluster/requests/replica, cluster/metadata, cluster/requests/coordinator, cluster/antientropy/repair, cluster/antientropy/repair/autorepair]
+    tests: [cluster/requests/replica, cluster/requests/coordinator, cluster/requests/paxos, cluster/requests/transaction, cluster/metadata,
+      cluster/antientropy/hint, cluster/antientropy/repair, cluster/antientropy/repair/autorepair, cluster/topology/mover, cluster/feed]
 
   - name: simulate-repair
     shows: Three nodes stay right through histories of restores, old timestamps, lost files and months of being off.

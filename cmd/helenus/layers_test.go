@@ -377,13 +377,19 @@ var allowedImports = map[string]string{
 	"internal/testutil/linearizable": "",
 	"internal/testutil/serializable": "",
 	"internal/testutil/sicknet":      "",
-	"internal/testutil/simulator":    "cluster/messaging internal/harness storage/vfs",
-	"internal/testutil/spareport":    "internal/harness",
-	"internal/textfile":              "",
-	"internal/throttle":              "",
-	"internal/vint":                  "",
-	"internal/wake":                  "",
-	"internal/workers":               "",
+	"internal/testutil/simring": "cluster/admin/system cluster/antientropy/hint cluster/antientropy/refill " +
+		"cluster/antientropy/repair/autorepair cluster/feed cluster/messaging cluster/metadata cluster/peers/clock " +
+		"cluster/requests/coordinator cluster/requests/paxos cluster/requests/replica cluster/requests/transaction cluster/ring " +
+		"cluster/tables/tableevents cluster/topology/mover cluster/topology/stream cql cql/schema cql/token cql/types " +
+		"internal/testutil/linearizable internal/testutil/serializable internal/testutil/simulator storage storage/answer " +
+		"storage/compaction storage/reading storage/request storage/row",
+	"internal/testutil/simulator": "cluster/messaging internal/harness storage/vfs",
+	"internal/testutil/spareport": "internal/harness",
+	"internal/textfile":           "",
+	"internal/throttle":           "",
+	"internal/vint":               "",
+	"internal/wake":               "",
+	"internal/workers":            "",
 
 	"parser":          "cql parser/ast",
 	"parser/ast":      "cql",

@@ -22,6 +22,6 @@ var growthBugs = []bug{
 	{"growth: old entries go although the scan has failed", "storage/compaction/supersede.go", "err != nil || len(t.Inputs) == 0 {", "len(t.Inputs) == 0 {", engineTests, "TestPruningClaimsEntries"},
 	{"growth: old entries go without new ones", pruningFile, "own.rows == 0 && own.keys == 0 {", "own.rows >= 0 {", engineTests, "TestModel$"},
 	{"growth: an idle index is pruned again", pruningFile, " || base == r.base && base.keys > 0", "", engineTests, "TestDeadEntriesGo"},
-	{"growth: the only copy of a write gives way", hintRoomFile, " && !k.holdsLastCopy()", "", "./cluster/antientropy/hint", "TestLastCopiesDoNotGiveWay"},
-	{"growth: stored hints never give way", hintRoomFile, "stored > room/3*2 &&", "stored < 0 &&", "./cluster/antientropy/hint", "TestHintsGiveWay"},
+	{"growth: the only copy of a write gives way", hintRoomFile, " && !k.holdsLastCopy()", "", hintTests, "TestLastCopiesDoNotGiveWay"},
+	{"growth: stored hints never give way", hintRoomFile, "stored > room/3*2 &&", "stored < 0 &&", hintTests, "TestHintsGiveWay"},
 }

@@ -7,8 +7,8 @@ const (
 
 // writeBugs let a write succeed without an effect, or let an error hide an effect.
 var writeBugs = []bug{
-	{"writes: a ballot ignores the client's clock", ballotTime, "x.wanted = w.Ordering.Sent", "x.Ordering.Sent = 0", replica, "TestMixedWrites"},
-	{"writes: a hidden change is proposed", ballotTime, "v.Soon != 0 && x.hiddenBy == 0", "v.Soon < 0", replica, "TestMixedWrites"},
+	{"writes: a ballot ignores the client's clock", ballotTime, "x.wanted = w.Ordering.Sent", "x.Ordering.Sent = 0", paxosTests, "TestMixedWrites"},
+	{"writes: a hidden change is proposed", ballotTime, "v.Soon != 0 && x.hiddenBy == 0", "v.Soon < 0", paxosTests, "TestMixedWrites"},
 	{"writes: each conditional write waits", ballotTime, "x.wanted = w.Ordering.Sent", "x.wanted = 0", writeTests, "TestUncontendedWriteDoesNotWait"},
 	{"writes: a raised ballot is answered at once", ballotTime, "x.ballot <= sent", "x.ballot > 0", writeTests, "TestWriteAfterRaisedBallot"},
 	{"writes: a hidden write waits again and again", ballotTime, " && x.hiddenBy == 0", "", writeTests, "TestStreamDoesNotStarve"},

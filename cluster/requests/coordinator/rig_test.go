@@ -14,7 +14,7 @@ import (
 )
 
 // rig surrounds a coordinator whose replicas are fakes without an engine. Such replicas never truncate, purge or lose rows. The
-// simulations in package replica test the coordinator with real replicas.
+// simulations on package simring test the coordinator with real replicas.
 type rig struct {
 	Clock
 	Self     *ring.Node

@@ -361,7 +361,7 @@ func (a *acceptor) stateOf(x *row.Row) (s *paxos.State, version int64) {
 		version = c.Timestamp
 		return c.Value
 	}
-	s.Promised, s.Accepted, s.Committed = ballotOf(value(a.columns.promised)), ballotOf(value(a.columns.accepted)), ballotOf(value(a.columns.committed))
+	s.Promised, s.Accepted, s.Committed = paxos.BallotOf(value(a.columns.promised)), paxos.BallotOf(value(a.columns.accepted)), paxos.BallotOf(value(a.columns.committed))
 	s.Proposal, s.Update = value(a.columns.proposal), value(a.columns.update)
 	return s, version
 }
@@ -392,35 +392,13 @@ func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version i
 	set := func(id schema.ColumnID, v []byte) {
 		b.Cell(row.Cell{Column: id, Value: append([]byte{}, v...), Timestamp: version, Local: row.NoLocal})
 	}
-	set(a.columns.promised, uuidOf(s.Promised))
-	set(a.columns.accepted, uuidOf(s.Accepted))
+	set(a.columns.promised, s.Promised.UUID())
+	set(a.columns.accepted, s.Accepted.UUID())
 	set(a.columns.proposal, s.Proposal)
-	set(a.columns.committed, uuidOf(s.Committed))
+	set(a.columns.committed, s.Committed.UUID())
 	set(a.columns.update, s.Update)
 	if committed {
 		set(a.columns.commitMark, commitMark(s))
 	}
 	return b.Mutation()
-}
-
-// gregorian is the number of 100 ns steps from 1582-10-15, where the time of UUIDs begins, to 1970-01-01.
-const gregorian = 0x01b21dd213814000
-
-// uuidOf converts a ballot to the timeuuid that the table stores.
-func uuidOf(b paxos.Ballot) []byte {
-	t := uint64(b.Time*10 + gregorian)
-	u := binary.BigEndian.AppendUint32(nil, uint32(t))
-	u = binary.BigEndian.AppendUint16(u, uint16(t>>32))
-	u = binary.BigEndian.AppendUint16(u, uint16(t>>48)&0x0fff|0x1000)
-	return append(u, b.Node[:]...)
-}
-
-func ballotOf(u []byte) (b paxos.Ballot) {
-	if len(u) != 16 {
-		return b
-	}
-	t := uint64(binary.BigEndian.Uint16(u[6:])&0x0fff)<<48 | uint64(binary.BigEndian.Uint16(u[4:]))<<32 | uint64(binary.BigEndian.Uint32(u))
-	b.Time = (int64(t) - gregorian) / 10
-	copy(b.Node[:], u[8:])
-	return b
 }

@@ -1,4 +1,4 @@
-package replica
+package replica_test
 
 import (
 	"bytes"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
+	"github.com/helenusdb/helenus/cluster/requests/replica"
 	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -21,6 +22,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/simring"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/request"
@@ -47,7 +49,7 @@ type cells map[string]int
 // desk is a ring with a table that has two views and change data capture. The column v is the partition key of one view, and w
 // a clustering column of the other. The first node coordinates one kind of write.
 type desk struct {
-	*testRing
+	*simring.Ring
 	kind  string
 	docs  *schema.Table
 	stamp int // each write puts the next number into the column n
@@ -55,7 +57,7 @@ type desk struct {
 
 // viewOn adds a view with all columns to a table. The columns of key are its primary key, and the first one its partition key.
 func viewOn(base *schema.Table, id byte, key ...string) *schema.Table {
-	view := testTable(id, types.TInt)
+	view := simring.NewTable(id, types.TInt)
 	view.PartitionKey, view.Clustering, view.Regular = nil, nil, nil
 	view.ByName, view.ByID, view.NextColumn = map[string]*schema.Column{}, map[schema.ColumnID]*schema.Column{}, base.NextColumn
 	add := func(of *schema.Column, kind schema.ColumnKind, list *[]*schema.Column) {
@@ -79,50 +81,35 @@ func viewOn(base *schema.Table, id byte, key ...string) *schema.Table {
 
 // newDesk starts the nodes. configure, unless nil, changes the options of each node by its index.
 func newDesk(t *testing.T, nodes int, kind string, configure func(int, *storage.Options)) *desk {
-	d := &desk{testRing: emptyRing(t, 1, testTable(1, types.TInt)).withLists(time.Minute), kind: kind, docs: testTable(0, types.TBlob)}
+	d := &desk{Ring: simring.Empty(t, 1, simring.NewTable(1, types.TInt)).WithLists(time.Minute), kind: kind, docs: simring.NewTable(0, types.TBlob)}
 	d.docs.Name, d.docs.ID, d.docs.Options.CDC = "docs", schema.UUID{20}, new(true)
 	for _, name := range []string{"w", "x", "y", "z", "n"} {
-		addColumn(d.docs, name, schema.Regular, types.TBlob)
+		simring.AddColumn(d.docs, name, schema.Regular, types.TBlob)
 	}
 	if kind == transactionWrite {
 		d.docs.Options.Transactions.Mode = schema.FullTransactions
 	}
-	d.more = []*schema.Table{d.docs, viewOn(d.docs, 200, "v", "k", "c"), viewOn(d.docs, 201, "k", "w", "c")}
-	d.more[1].Name, d.more[2].Name = "by_v", "by_w"
-	d.maxMessage = 1 << 20
-	d.configure = func(n *node, o *storage.Options) {
+	d.More = []*schema.Table{d.docs, viewOn(d.docs, 200, "v", "k", "c"), viewOn(d.docs, 201, "k", "w", "c")}
+	d.More[1].Name, d.More[2].Name = "by_v", "by_w"
+	d.MaxMessage = 1 << 20
+	d.Configure = func(n *simring.Node, o *storage.Options) {
 		if o.SegmentSize, o.MemtableSpace, o.CDC = deskSegment, 64<<20, (&cdc.Options{Space: 1 << 30}); configure != nil {
-			configure(slices.Index(d.nodes, n), o)
+			configure(slices.Index(d.Nodes, n), o)
 		}
 	}
-	d.withNodes(nodes, 4, nodes)
+	d.WithNodes(nodes, 4, nodes)
 	return d
 }
 
 // mutation writes the row of a partition.
 func (d *desk) mutation(key int, values cells, timestamp int64) request.Mutation {
-	b := builderOf(d.docs, key)
-	b.Row([][]byte{intBytes(0)})
-	b.Cell(row.Cell{Column: d.docs.ByName["n"].ID, Value: intBytes(d.stamp), Timestamp: timestamp, Local: row.NoLocal})
+	b := simring.BuilderOf(d.docs, key)
+	b.Row([][]byte{simring.IntBytes(0)})
+	b.Cell(row.Cell{Column: d.docs.ByName["n"].ID, Value: simring.IntBytes(d.stamp), Timestamp: timestamp, Local: row.NoLocal})
 	for name, length := range values {
 		b.Cell(row.Cell{Column: d.docs.ByName[name].ID, Value: bytes.Repeat([]byte{byte(d.stamp)}, length), Timestamp: timestamp, Local: row.NoLocal})
 	}
 	return b.Mutation()
-}
-
-// await runs an operation to its end.
-func (r *testRing) await(start func(done func(error))) (err error) {
-	r.t.Helper()
-	ended := false
-	start(func(result error) { ended, err = true, result })
-	r.world.RunUntil(time.Minute, func() bool {
-		synctest.Wait()
-		return ended
-	})
-	if !ended {
-		r.t.Fatal("an operation does not end")
-	}
-	return err
 }
 
 // keys returns the partitions that each write changes.
@@ -135,45 +122,45 @@ func (d *desk) keys() []int {
 
 // write gives values to the partition 1, and only the next number to the other one.
 func (d *desk) write(values cells) error {
-	n := d.nodes[0]
+	n := d.Nodes[0]
 	d.stamp++
-	d.run(time.Millisecond)
+	d.Run(time.Millisecond)
 	changes := func(timestamp int64) []request.Mutation {
 		return []request.Mutation{d.mutation(1, values, timestamp), d.mutation(2, nil, timestamp)}[:len(d.keys())]
 	}
-	now := n.host.Now().UnixMicro()
-	return d.await(func(done func(error)) {
+	now := n.Host.Now().UnixMicro()
+	return d.Await(func(done func(error)) {
 		switch {
 		case d.kind == transactionWrite:
-			t := &request.Transaction{Explicit: true, Writes: []request.Partition{{Table: d.docs, Key: intBytes(1)}, {Table: d.docs, Key: intBytes(2)}}}
+			t := &request.Transaction{Explicit: true, Writes: []request.Partition{{Table: d.docs, Key: simring.IntBytes(1)}, {Table: d.docs, Key: simring.IntBytes(2)}}}
 			t.Decide = func(_ []row.Iterator, timestamp int64) ([]request.Mutation, error) { return changes(timestamp), nil }
-			n.runner.Start(n.life, n.coord, t, cql.Quorum, done)
+			n.Runner.Start(n.Life, n.Coord, t, cql.Quorum, done)
 		case d.kind == conditionalWrite:
-			w := coordinator.Conditional{Placement: d.placement, Read: d.readOf(d.docs, intBytes(1)), Serial: cql.Serial, Commit: cql.Quorum}
+			w := coordinator.Conditional{Placement: d.Placement, Read: d.readOf(d.docs, simring.IntBytes(1)), Serial: cql.Serial, Commit: cql.Quorum}
 			w.Decide = func(_ row.Iterator, ballot int64) ([]request.Mutation, bool, error) {
 				return changes(ballot), true, nil
 			}
-			n.coord.StartCAS(n.life, w, func(_ bool, err error) { done(err) })
-		case len(d.nodes) == 1: // a single node needs no batch log
-			done(n.coord.Write(d.placement, changes(now), cql.One, cql.WriteSimple))
+			n.Coord.StartCAS(n.Life, w, func(_ bool, err error) { done(err) })
+		case len(d.Nodes) == 1: // a single node needs no batch log
+			done(n.Coord.Write(d.Placement, changes(now), cql.One, cql.WriteSimple))
 		case d.kind == loggedBatch:
-			n.coord.StartLogged(changes(now), cql.Quorum, done)
+			n.Coord.StartLogged(changes(now), cql.Quorum, done)
 		default:
-			n.coord.StartWrite(d.placement, changes(now), cql.Quorum, cql.WriteSimple, done)
+			n.Coord.StartWrite(d.Placement, changes(now), cql.Quorum, cql.WriteSimple, done)
 		}
 	})
 }
 
 func (d *desk) mustWrite(values cells) {
-	d.t.Helper()
+	d.T.Helper()
 	if err := d.write(values); err != nil {
-		d.t.Fatal(err)
+		d.T.Fatal(err)
 	}
-	d.run(time.Second)
+	d.Run(time.Second)
 }
 
 func (d *desk) readOf(t *schema.Table, key []byte) *request.Read {
-	return &request.Read{Table: t, Keys: [][]byte{key}, Now: d.world.Now().Unix()}
+	return &request.Read{Table: t, Keys: [][]byte{key}, Now: d.World.Now().Unix()}
 }
 
 // stampIn returns the number in the first row of an iterator, or 0.
@@ -188,21 +175,21 @@ func (d *desk) stampIn(it row.Iterator) int {
 
 // read returns the number in a partition, by the strongest read that its table has.
 func (d *desk) read(t *schema.Table, key []byte) (stamp int) {
-	d.t.Helper()
-	n, rd, level := d.nodes[0], d.readOf(t, key), cql.All
+	d.T.Helper()
+	n, rd, level := d.Nodes[0], d.readOf(t, key), cql.All
 	if t == d.docs && d.kind == conditionalWrite {
 		level = cql.Serial
 	}
-	err := d.await(func(done func(error)) {
+	err := d.Await(func(done func(error)) {
 		if t.Transactional() {
-			n.runner.Start(n.life, n.coord, &request.Transaction{Reads: []*request.Read{rd}, Decide: func(rows []row.Iterator, _ int64) ([]request.Mutation, error) {
+			n.Runner.Start(n.Life, n.Coord, &request.Transaction{Reads: []*request.Read{rd}, Decide: func(rows []row.Iterator, _ int64) ([]request.Mutation, error) {
 				stamp = d.stampIn(rows[0])
 				return nil, nil
 			}}, cql.Quorum, done)
 			return
 		}
 		go func() {
-			it, err := n.coord.Read(n.life, d.placement, rd, level)
+			it, err := n.Coord.Read(n.Life, d.Placement, rd, level)
 			if err == nil {
 				stamp = d.stampIn(row.LiveFilter(it, t, rd.Now))
 				it.Close()
@@ -212,46 +199,46 @@ func (d *desk) read(t *schema.Table, key []byte) (stamp int) {
 		synctest.Wait()
 	})
 	if err != nil {
-		d.t.Errorf("%s does not answer for the key %x: %v", t.Name, key, err)
+		d.T.Errorf("%s does not answer for the key %x: %v", t.Name, key, err)
 	}
 	return stamp
 }
 
 // stored returns the number that one replica has in a partition.
-func (d *desk) stored(n *node, key int) int {
-	it, err := n.replica.Read(n.life, d.readOf(d.docs, intBytes(key)))
+func (d *desk) stored(n *simring.Node, key int) int {
+	it, err := n.Replica.Read(n.Life, d.readOf(d.docs, simring.IntBytes(key)))
 	if err != nil {
-		d.t.Fatal(err)
+		d.T.Fatal(err)
 	}
 	defer it.Close()
 	return d.stampIn(it)
 }
 
-func (d *desk) each(f func(*node)) {
-	for _, n := range d.nodes {
+func (d *desk) each(f func(*simring.Node)) {
+	for _, n := range d.Nodes {
 		f(n)
 	}
 }
 
 func (d *desk) failWrites(keyspace string) {
-	d.each(func(n *node) { n.replica.opts.FailWrites = keyspace })
+	d.each(func(n *simring.Node) { n.Replica.FailWrites(keyspace) })
 }
 
 // fillChanges makes the first change of each node use up its space for change data capture, if that is small.
 func (d *desk) fillChanges() {
-	d.each(func(n *node) {
-		if err := errors.Join(unsynced.Wait(n.replica.Apply([]request.Mutation{d.mutation(9, cells{"x": 8 << 10}, 1)})), n.engine.Changes().Flush()); err != nil {
-			d.t.Fatal(err)
+	d.each(func(n *simring.Node) {
+		if err := errors.Join(unsynced.Wait(n.Replica.Apply([]request.Mutation{d.mutation(9, cells{"x": 8 << 10}, 1)})), n.Engine.Changes().Flush()); err != nil {
+			d.T.Fatal(err)
 		}
 	})
 }
 
 // fillDisks takes the free space of all disks, and writes until the nodes take not even the smallest write.
 func (d *desk) fillDisks() {
-	d.each(func(n *node) {
-		n.host.FS().SetCapacity(1)
+	d.each(func(n *simring.Node) {
+		n.Host.FS().SetCapacity(1)
 		for length := deskMutation / 2; length > 0; {
-			if unsynced.Wait(n.replica.Apply([]request.Mutation{d.mutation(9, cells{"x": length - 1}, 1)})) != nil {
+			if unsynced.Wait(n.Replica.Apply([]request.Mutation{d.mutation(9, cells{"x": length - 1}, 1)})) != nil {
 				length /= 2
 			}
 		}
@@ -259,7 +246,7 @@ func (d *desk) fillDisks() {
 }
 
 func (d *desk) enlargeDisks() {
-	d.each(func(n *node) { n.host.FS().SetCapacity(1 << 40) })
+	d.each(func(n *simring.Node) { n.Host.FS().SetCapacity(1 << 40) })
 	time.Sleep(time.Minute) // the engines look at their disks by the clock of the bubble
 }
 
@@ -307,9 +294,9 @@ var refusals = map[string]refusal{
 	},
 	"its row is too long for a view already": {
 		before: func(d *desk) {
-			d.each(func(n *node) {
-				if err := unsynced.Wait(n.replica.ApplyDecided(stuck.Hint, []request.Mutation{d.mutation(1, cells{"v": 70000, "w": 70000}, 1)})); err != nil {
-					d.t.Fatal(err)
+			d.each(func(n *simring.Node) {
+				if err := unsynced.Wait(n.Replica.ApplyDecided(stuck.Hint, []request.Mutation{d.mutation(1, cells{"v": 70000, "w": 70000}, 1)})); err != nil {
+					d.T.Fatal(err)
 				}
 			})
 		},
@@ -337,13 +324,13 @@ var refusals = map[string]refusal{
 	},
 	"the nodes are drained": {
 		before: func(d *desk) {
-			d.each(func(n *node) {
-				if err := n.engine.Drain(n.life); err != nil {
-					d.t.Fatal(err)
+			d.each(func(n *simring.Node) {
+				if err := n.Engine.Drain(n.Life); err != nil {
+					d.T.Fatal(err)
 				}
 			})
 		},
-		lift: (*desk).cutPower, fate: mustFail, alone: mustFail, fates: map[string]int{plainWrite: mayFail},
+		lift: (*desk).CutPower, fate: mustFail, alone: mustFail, fates: map[string]int{plainWrite: mayFail},
 	},
 }
 
@@ -363,9 +350,9 @@ func TestRefusals(t *testing.T) {
 }
 
 func (x *refusal) happen(d *desk) {
-	defer d.close()
-	fate, last := x.fate, d.nodes[len(d.nodes)-1]
-	if own, ok := x.fates[d.kind]; len(d.nodes) == 1 {
+	defer d.Close()
+	fate, last := x.fate, d.Nodes[len(d.Nodes)-1]
+	if own, ok := x.fates[d.kind]; len(d.Nodes) == 1 {
 		fate = x.alone
 	} else if ok {
 		fate = own
@@ -373,51 +360,51 @@ func (x *refusal) happen(d *desk) {
 	if x.before != nil {
 		x.before(d)
 	}
-	hinted := d.kind == plainWrite && len(d.nodes) > 1
+	hinted := d.kind == plainWrite && len(d.Nodes) > 1
 	if hinted {
-		last.cutOff = true
+		last.CutOff = true
 	}
 	err := d.write(x.values)
 	if hinted { // this hint comes after that of the write, if there is one
-		d.nodes[0].coord.Hints().Keep(last.self, request.EncodeMutations(nil, []request.Mutation{d.mutation(3, nil, 1)}), d.world.Now())
-		last.cutOff = false
+		d.Nodes[0].Coord.Hints().Keep(last.Self, request.EncodeMutations(nil, []request.Mutation{d.mutation(3, nil, 1)}), d.World.Now())
+		last.CutOff = false
 	}
 	if x.lift != nil {
-		d.run(11 * time.Second) // the hints reach the disk, and the batch is replayed in vain
+		d.Run(11 * time.Second) // the hints reach the disk, and the batch is replayed in vain
 		x.lift(d)
 	}
-	d.run(30 * time.Second)
+	d.Run(30 * time.Second)
 
-	applied := d.read(d.docs, intBytes(1)) == d.stamp
+	applied := d.read(d.docs, simring.IntBytes(1)) == d.stamp
 	if err == nil && (fate == mustFail || fate == mayFail) || err != nil && fate == mustSucceed {
-		d.t.Errorf("the client gets %v", err)
+		d.T.Errorf("the client gets %v", err)
 	}
 	if applied && fate == mustFail || !applied && (fate == mustSucceed || fate == mustArrive) {
-		d.t.Errorf("applied is %v after %v", applied, err)
+		d.T.Errorf("applied is %v after %v", applied, err)
 	}
-	if len(d.keys()) > 1 && (d.read(d.docs, intBytes(2)) == d.stamp) != applied {
-		d.t.Error("only a part of the write is applied")
+	if len(d.keys()) > 1 && (d.read(d.docs, simring.IntBytes(2)) == d.stamp) != applied {
+		d.T.Error("only a part of the write is applied")
 	}
 	if length := x.values["v"]; applied && length > 0 && d.read(d.docs.Views[0], bytes.Repeat([]byte{byte(d.stamp)}, length)) != d.stamp {
-		d.t.Error("the view lacks the write")
+		d.T.Error("the view lacks the write")
 	}
 	if hinted && d.stored(last, 3) != d.stamp {
-		d.t.Error("a later hint is not delivered")
+		d.T.Error("a later hint is not delivered")
 	}
 	d.expectRest()
 }
 
 // expectRest checks that no node has a mark, a batch or a stuck write.
 func (d *desk) expectRest() {
-	d.t.Helper()
-	d.run(time.Minute) // a write that was only reported, and that a read has repaired, leaves the list
-	d.each(func(n *node) {
+	d.T.Helper()
+	d.Run(time.Minute) // a write that was only reported, and that a read has repaired, leaves the list
+	d.each(func(n *simring.Node) {
 		batches := 0
-		if err := n.replica.Batches(0, func(coordinator.KeptBatch) { batches++ }); err != nil {
-			d.t.Fatal(err)
+		if err := n.Replica.Batches(0, func(coordinator.KeptBatch) { batches++ }); err != nil {
+			d.T.Fatal(err)
 		}
-		if marks, writes := n.replica.Voter().Intents(), n.replica.Stuck().Writes(); marks+batches+len(writes) > 0 {
-			d.t.Errorf("%v has %d marks and %d batches, and reports %v", n.host.Addr(), marks, batches, writes)
+		if marks, writes := n.Replica.Voter().Intents(), n.Replica.Stuck().Writes(); marks+batches+len(writes) > 0 {
+			d.T.Errorf("%v has %d marks and %d batches, and reports %v", n.Host.Addr(), marks, batches, writes)
 		}
 	})
 }
@@ -432,11 +419,11 @@ func TestRefusedAfterDecision(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				d := newDesk(t, 3, kind, nil)
-				defer d.close()
-				last := d.nodes[2]
-				last.cutOff = kind == plainWrite
-				d.sent = func(_ netip.AddrPort, m messaging.Message) {
-					if m.Verb == commits || m.Verb == messaging.PaxosCommit || m.Verb == messaging.BatchStore {
+				defer d.Close()
+				last := d.Nodes[2]
+				last.CutOff = kind == plainWrite
+				d.Sent = func(_ netip.AddrPort, m messaging.Message) {
+					if m.Verb == simring.Commits || m.Verb == messaging.PaxosCommit || m.Verb == messaging.BatchStore {
 						d.failWrites("ks")
 					}
 				}
@@ -444,16 +431,16 @@ func TestRefusedAfterDecision(t *testing.T) {
 					t.Errorf("the client gets %v", err)
 				}
 				d.failWrites("ks")
-				last.cutOff = false
-				d.run(30 * time.Second)
-				if got := fmt.Sprint(last.replica.Stuck().Writes()); !strings.Contains(got, "a "+string(reported)+" in ks.docs, key 1: ") || !strings.Contains(got, "fail_writes_ks") {
+				last.CutOff = false
+				d.Run(30 * time.Second)
+				if got := fmt.Sprint(last.Replica.Stuck().Writes()); !strings.Contains(got, "a "+string(reported)+" in ks.docs, key 1: ") || !strings.Contains(got, "fail_writes_ks") {
 					t.Errorf("the replica reports %s", got)
 				}
-				d.sent = nil
+				d.Sent = nil
 				d.failWrites("")
-				d.run(30 * time.Second)
+				d.Run(30 * time.Second)
 				for _, key := range d.keys() {
-					if kind != conditionalWrite && d.stored(last, key) != d.stamp || d.read(d.docs, intBytes(key)) != d.stamp {
+					if kind != conditionalWrite && d.stored(last, key) != d.stamp || d.read(d.docs, simring.IntBytes(key)) != d.stamp {
 						t.Errorf("the partition %d lacks the write", key)
 					}
 				}
@@ -467,14 +454,14 @@ func TestRefusedAfterDecision(t *testing.T) {
 func TestOwnFailureIsNoVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDesk(t, 3, transactionWrite, nil)
-		defer d.close()
-		d.nodes[2].cutOff = true
-		d.sent = func(_ netip.AddrPort, m messaging.Message) {
-			if m.Verb == commits {
-				d.nodes[0].replica.opts.FailWrites = "ks"
+		defer d.Close()
+		d.Nodes[2].CutOff = true
+		d.Sent = func(_ netip.AddrPort, m messaging.Message) {
+			if m.Verb == simring.Commits {
+				d.Nodes[0].Replica.FailWrites("ks")
 			}
 		}
-		if err := d.write(nil); err == nil || d.nodes[1].replica.Voter().Intents() == 0 {
+		if err := d.write(nil); err == nil || d.Nodes[1].Replica.Voter().Intents() == 0 {
 			t.Errorf("the transaction is over with %v, although a single replica has it", err)
 		}
 	})
@@ -484,13 +471,13 @@ func TestOwnFailureIsNoVote(t *testing.T) {
 func TestViewUpdateOfPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDesk(t, 3, plainWrite, nil)
-		defer d.close()
-		b := builderOf(d.docs.Views[0], 1)
-		b.Row([][]byte{intBytes(1), intBytes(0)})
+		defer d.Close()
+		b := simring.BuilderOf(d.docs.Views[0], 1)
+		b.Row([][]byte{simring.IntBytes(1), simring.IntBytes(0)})
 		b.Cell(row.Cell{Column: d.docs.ByName["x"].ID, Value: make([]byte, deskSegment), Timestamp: 1, Local: row.NoLocal})
 		record := request.EncodeMutations(nil, []request.Mutation{b.Mutation()})
-		if err := d.await(func(done func(error)) {
-			d.nodes[0].replica.sendViewUpdates(d.nodes[1].self, d.docs.Views[0].ID, record, done)
+		if err := d.Await(func(done func(error)) {
+			replica.SendViewUpdates(d.Nodes[0].Replica, d.Nodes[1].Self, d.docs.Views[0].ID, record, done)
 		}); err != nil {
 			t.Error(err)
 		}
@@ -502,23 +489,23 @@ func TestViewUpdateOfPeer(t *testing.T) {
 func TestHoldGivesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDesk(t, 3, transactionWrite, nil)
-		defer d.close()
-		d.refuses = func(v messaging.Verb) bool { return v == commits }
+		defer d.Close()
+		d.Refuses = func(v messaging.Verb) bool { return v == simring.Commits }
 		if d.write(nil) == nil {
 			t.Fatal("the transaction is not stuck")
 		}
-		n := d.nodes[0]
+		n := d.Nodes[0]
 		// The race detector sees no order between the world's events and a hold that a timer wakes later. The counter shows it that order.
 		var turns atomic.Int64
-		nodes := n.replica.Voter().Nodes
-		n.replica.Voter().Nodes = func() []*ring.Node { turns.Add(1); return nodes() }
+		nodes := n.Replica.Voter().Nodes
+		n.Replica.Voter().Nodes = func() []*ring.Node { turns.Add(1); return nodes() }
 		hold := func(id uint64) string {
 			ended := make(chan error, 1)
-			go func() { ended <- n.replica.Voter().Hold(n.life, n.coord, id, 80*time.Second) }()
+			go func() { ended <- n.Replica.Voter().Hold(n.Life, n.Coord, id, 80*time.Second) }()
 			for range 700 { // the hold waits by the clock of the bubble
 				time.Sleep(10 * time.Millisecond)
 				// The world is for one goroutine at a time, and each event may wake the hold.
-				if d.world.RunUntil(10*time.Millisecond, func() bool { turns.Add(1); synctest.Wait(); return len(ended) > 0 }) {
+				if d.World.RunUntil(10*time.Millisecond, func() bool { turns.Add(1); synctest.Wait(); return len(ended) > 0 }) {
 					return fmt.Sprint(<-ended)
 				}
 			}
@@ -528,12 +515,12 @@ func TestHoldGivesUp(t *testing.T) {
 		if got := hold(1); !strings.Contains(got, "still under way") {
 			t.Errorf("the first hold ends with %s", got)
 		}
-		d.run(10 * time.Second)
+		d.Run(10 * time.Second)
 		if got := hold(2); !strings.Contains(got, "ks.docs, key 1, is stuck") {
 			t.Errorf("the second hold ends with %s", got)
 		}
-		d.refuses = nil
-		d.run(time.Second)
+		d.Refuses = nil
+		d.Run(time.Second)
 		d.mustWrite(nil)
 	})
 }
