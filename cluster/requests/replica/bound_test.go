@@ -151,6 +151,7 @@ func TestSyncsOfVotes(t *testing.T) {
 		}
 		restart(true)
 		expect("a read after an orderly stop", 0, linearizable.Step{Key: other, Read: true})
+		expect("the first write after a restart", 2, linearizable.Step{Key: key, From: 20, To: 21})
 		restart(false)
 		restart(true)
 		expect("the first read after a crash, which must end the forgotten rounds", 2, linearizable.Step{Key: other, Read: true})
