@@ -12,7 +12,7 @@ import (
 )
 
 // seedSources are the functions from which a test takes its seeds.
-var seedSources = []string{"harness.Seeds", "simulator.Seeds"}
+var seedSources = []string{"harness.Seeds", "simulator.Seeds", "simring.Many"}
 
 // testsIn returns the names of the tests in a package's folder, and for each whether it is seeded. A test is seeded if it uses one of the
 // seedSources, also through other functions of its package. Methods count by their names alone.
