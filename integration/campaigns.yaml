@@ -196,7 +196,7 @@ campaigns:
     takes: an hour
     schedule: nightly
     seeds: 30
-    tests: [cluster/node, cluster/instance, internal/nodetests/sicktest, cluster/tables/tableevents, cluster/instance/testdb]
+    tests: [cluster/node, cluster/instance, internal/nodetests/sicktest, cluster/antientropy/tableevents, cluster/instance/testdb]
 
   - name: test-pairs
     shows: After any test and a reset, a second test has the same results as on a new database, on one node and on three.

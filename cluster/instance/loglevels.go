@@ -83,7 +83,7 @@ var cassandraPackages = map[string]string{
 	"cluster/node": "service", "cluster/admin/report": "service", "cluster/antientropy/hint/hintpart": "service",
 	"cluster/antientropy/refill/refillpart": "service", "cluster/antientropy/repair/repairpart": "service",
 	"cluster/feed/feedpart":     "service",
-	"cluster/metadata/founding": "service", "cluster/metadata/schemachange": "service", "cluster/peers/clock/clockpart": "service",
+	"cluster/topology/founding": "service", "cluster/tables/schemachange": "service", "cluster/peers/clock/clockpart": "service",
 	"cluster/peers/gossip/gossippart": "service", "cluster/peers/health/healthpart": "service", "cluster/requests/clients": "service",
 	"cluster/requests/coordinator": "service", "cluster/requests/paxos/ballots": "service", "cluster/requests/proxy": "service",
 	"cluster/requests/replica": "service", "cluster/requests/transaction/transactionpart": "service", "cluster/tables/rewind": "service",

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/messaging/loop"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 )

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
-	"github.com/helenusdb/helenus/cluster/internal/loop"
+	"github.com/helenusdb/helenus/cluster/messaging/loop"
 )
 
 // stage says how far a node has started. A part is created only when everything that it needs exists, so no part knows of stages. But the

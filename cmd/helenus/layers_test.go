@@ -34,7 +34,7 @@ var allowedImports = map[string]string{
 	"cluster/admin/report": "cluster/admin cluster/admin/checkup cluster/admin/history cluster/admin/metrics cluster/admin/system " +
 		"cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs cluster/internal/ringview " +
 		"cluster/messaging cluster/metadata cluster/peers/clock cluster/peers/gossip cluster/requests/stuck cluster/ring " +
-		"cluster/tables/tableevents cluster/topology/stream cql cql/schema cql/statements cql/token internal/latency storage storage/cdc " +
+		"cluster/antientropy/tableevents cluster/topology/stream cql cql/schema cql/statements cql/token internal/latency storage storage/cdc " +
 		"storage/compaction storage/disks storage/sstable storage/table storage/vfs",
 	"cluster/admin/largest":  "cluster/admin cql/schema storage/request storage/sstable storage/table",
 	"cluster/admin/sampling": "cluster/admin cql/schema storage/request storage/sampler",
@@ -43,14 +43,14 @@ var allowedImports = map[string]string{
 
 	"cluster/antientropy/hint": "cluster/messaging cql/schema storage/format storage/vfs",
 	"cluster/antientropy/hint/hintpart": "cluster/admin cluster/admin/metrics cluster/admin/system cluster/antientropy/hint " +
-		"cluster/internal/internode cluster/internal/loop cluster/internal/needs cluster/internal/ringview cluster/peers/clock " +
+		"cluster/internal/internode cluster/messaging/loop cluster/internal/needs cluster/internal/ringview cluster/peers/clock " +
 		"cluster/requests/coordinator cluster/requests/replica cluster/ring cql/schema storage/format storage/vfs",
 	"cluster/antientropy/refill": "cluster/antientropy/repair cluster/requests/coordinator cluster/ring cql/schema cql/token storage " +
 		"storage/compaction storage/request storage/row storage/smallfile storage/vfs",
 	"cluster/antientropy/refill/refillpart": "cluster/admin/checkup cluster/admin/metrics cluster/antientropy/refill " +
 		"cluster/antientropy/repair/repairpart cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
 		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/coordinator " +
-		"cluster/requests/paxos/ballots cluster/ring cluster/tables/tableevents cluster/tables/tableevents/peerevents " +
+		"cluster/requests/paxos/ballots cluster/ring cluster/antientropy/tableevents cluster/antientropy/tableevents/peerevents " +
 		"cluster/topology/handover cluster/topology/mover cluster/topology/stream cql/schema cql/token storage storage/compaction " +
 		"storage/row storage/snapshot storage/vfs",
 	"cluster/antientropy/repair": "cluster/messaging cluster/requests/coordinator cluster/requests/stuck cluster/ring cql/schema " +
@@ -58,16 +58,16 @@ var allowedImports = map[string]string{
 	"cluster/antientropy/repair/autorepair": "cluster/ring cql/schema cql/token storage/compaction storage/merge storage/row",
 	"cluster/antientropy/repair/repairpart": "cluster/admin cluster/admin/checkup cluster/antientropy/repair " +
 		"cluster/antientropy/repair/autorepair cluster/feed cluster/internal/internode cluster/internal/lifetime " +
-		"cluster/internal/localdata cluster/internal/loop cluster/internal/needs cluster/internal/ringview cluster/messaging " +
+		"cluster/internal/localdata cluster/messaging/loop cluster/internal/needs cluster/internal/ringview cluster/messaging " +
 		"cluster/metadata cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring " +
-		"cluster/tables/tableevents cql cql/schema cql/token storage storage/arrivals storage/compaction storage/request storage/row " +
+		"cluster/antientropy/tableevents cql cql/schema cql/token storage storage/arrivals storage/compaction storage/request storage/row " +
 		"storage/table storage/vfs",
 
 	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/messaging cluster/metadata cluster/requests/coordinator cluster/ring cql " +
 		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
 	"cluster/feed/envelope": "cql/schema cql/types storage/request storage/row",
-	"cluster/feed/feedpart": "cluster/admin cluster/feed cluster/internal/internode cluster/internal/lifetime cluster/internal/loop " +
-		"cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/metadata/schemachange cluster/peers/clock " +
+	"cluster/feed/feedpart": "cluster/admin cluster/feed cluster/internal/internode cluster/internal/lifetime cluster/messaging/loop " +
+		"cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/tables/schemachange cluster/peers/clock " +
 		"cluster/peers/health/healthpart cluster/requests/coordinator cluster/ring cluster/topology/membership cql cql/schema cql/token " +
 		"storage storage/format",
 
@@ -98,11 +98,11 @@ var allowedImports = map[string]string{
 		"cql/server",
 	"cluster/instance/testdb/cqlfiles": "cluster/instance/testdb cql cql/client/remote cql/client/script cql/wire",
 
-	"cluster/internal/internode": "cluster/messaging cluster/peers/gossip cluster/requests/coordinator cluster/ring cql",
+	"cluster/internal/internode": "cluster/messaging cluster/peers/gossip cluster/ring cql",
 	"cluster/internal/lifetime":  "internal/workers",
 	"cluster/internal/localdata": "cluster/admin cluster/admin/system cluster/internal/needs cluster/internal/ringview cluster/metadata " +
 		"cluster/peers/clock cql cql/schema storage storage/compaction storage/snapshot storage/request storage/table storage/vfs",
-	"cluster/internal/loop":  "cluster/messaging",
+	"cluster/messaging/loop": "cluster/messaging",
 	"cluster/internal/needs": "",
 	"cluster/internal/ringview": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/internal/needs " +
 		"cluster/metadata cluster/peers/seeds cluster/ring cql cql/schema cql/token storage/format",
@@ -110,13 +110,10 @@ var allowedImports = map[string]string{
 	"cluster/messaging":          "cql cql/certs internal/latency internal/socket internal/workers",
 	"cluster/messaging/faultnet": "",
 
-	"cluster/metadata": "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token cql/types storage/archive storage/commitlog " +
-		"storage/format storage/smallfile storage/vfs",
-	"cluster/metadata/founding": "cluster/antientropy/repair cluster/internal/internode cluster/internal/lifetime " +
-		"cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/peers/clock cluster/requests/coordinator cql/schema " +
-		"cql/token storage",
-	"cluster/metadata/schemachange": "cluster/admin cluster/antientropy/repair cluster/internal/lifetime cluster/internal/localdata " +
-		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/migration/migrationbar " +
+	"cluster/metadata": "cluster/messaging cluster/messaging/loop cluster/ring cql/schema cql/token cql/types storage/archive " +
+		"storage/commitlog storage/format storage/smallfile storage/vfs",
+	"cluster/tables/schemachange": "cluster/admin cluster/antientropy/repair cluster/internal/lifetime cluster/internal/localdata " +
+		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/migrationbar " +
 		"cluster/peers/clock cluster/peers/health cluster/peers/health/healthpart cluster/requests/coordinator " +
 		"cluster/requests/transaction cluster/ring cql cql/schema storage storage/format",
 
@@ -125,10 +122,10 @@ var allowedImports = map[string]string{
 		"storage/smallfile storage/snapshot storage/vfs",
 	"cluster/migration/foreign": "cluster/admin/system cluster/ring cql/auth cql/portable cql/schema cql/token cql/types storage/commitlog " +
 		"storage/folder storage/offline storage/row storage/snapshot storage/sstable storage/transfer storage/vfs",
-	"cluster/migration/migrationbar": "cluster/admin cluster/internal/needs cluster/internal/ringview cluster/metadata cql cql/schema " +
+	"cluster/requests/migrationbar": "cluster/admin cluster/internal/needs cluster/internal/ringview cluster/metadata cql cql/schema " +
 		"storage/request",
 	"cluster/migration/migrationpart": "cluster/internal/internode cluster/internal/lifetime cluster/internal/needs " +
-		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/migration/migrationbar cluster/peers/clock " +
+		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/migrationbar cluster/peers/clock " +
 		"cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/tables/truncation cql cql/schema storage/format " +
 		"storage/request storage/row",
 	"cluster/migration/origin": "cluster/admin cluster/ring cql cql/certs cql/schema cql/token cql/types internal/socket planner " +
@@ -137,13 +134,13 @@ var allowedImports = map[string]string{
 	"cluster/node": "cluster/admin cluster/admin/largest cluster/admin/report cluster/admin/sampling cluster/admin/system " +
 		"cluster/antientropy/hint cluster/antientropy/hint/hintpart cluster/antientropy/refill cluster/antientropy/refill/refillpart " +
 		"cluster/antientropy/repair/repairpart cluster/feed cluster/feed/feedpart cluster/internal/internode cluster/internal/lifetime " +
-		"cluster/internal/localdata cluster/internal/loop cluster/internal/ringview cluster/messaging cluster/metadata " +
-		"cluster/metadata/founding cluster/metadata/schemachange cluster/migration/foreign cluster/migration/migrationbar " +
+		"cluster/internal/localdata cluster/messaging/loop cluster/internal/ringview cluster/messaging cluster/metadata " +
+		"cluster/topology/founding cluster/tables/schemachange cluster/migration/foreign cluster/requests/migrationbar " +
 		"cluster/migration/migrationpart cluster/peers/clock cluster/peers/clock/clockpart cluster/peers/gossip " +
 		"cluster/peers/gossip/gossippart cluster/peers/health cluster/peers/health/healthpart cluster/requests/clients " +
 		"cluster/requests/coordinator cluster/requests/paxos/ballots cluster/requests/proxy cluster/requests/replica " +
 		"cluster/requests/tracing cluster/requests/transaction cluster/requests/transaction/transactionpart cluster/ring " +
-		"cluster/tables/atrest cluster/tables/rewind cluster/tables/tableevents cluster/tables/tableevents/peerevents " +
+		"cluster/tables/atrest cluster/tables/rewind cluster/antientropy/tableevents cluster/antientropy/tableevents/peerevents " +
 		"cluster/tables/tableops cluster/tables/truncation cluster/tables/viewbuild cluster/tables/viewcheck " +
 		"cluster/topology/membership cluster/topology/mover cluster/topology/stream cql cql/schema cql/token planner/exec storage " +
 		"storage/archive storage/compaction storage/crypt storage/disks storage/folder storage/format storage/logfolder " +
@@ -151,7 +148,7 @@ var allowedImports = map[string]string{
 		"storage/sstable storage/stall storage/vfs",
 
 	"cluster/peers/clock": "cluster/messaging cql/schema storage/smallfile storage/vfs",
-	"cluster/peers/clock/clockpart": "cluster/internal/internode cluster/internal/loop cluster/internal/needs cluster/internal/ringview " +
+	"cluster/peers/clock/clockpart": "cluster/internal/internode cluster/messaging/loop cluster/internal/needs cluster/internal/ringview " +
 		"cluster/peers/clock cluster/ring storage/vfs",
 	"cluster/peers/gossip": "cluster/messaging",
 	"cluster/peers/gossip/gossippart": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
@@ -163,7 +160,7 @@ var allowedImports = map[string]string{
 		"cluster/requests/coordinator cluster/ring cql cql/schema storage/request storage/stall",
 	"cluster/peers/seeds": "",
 
-	"cluster/requests/clients": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/internal/loop " +
+	"cluster/requests/clients": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/messaging/loop " +
 		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/gossip " +
 		"cluster/peers/gossip/gossippart cluster/ring cql/schema",
 	"cluster/requests/coordinator": "cluster/messaging cluster/requests/paxos cluster/requests/paxos/hidden cluster/requests/stuck cluster/ring " +
@@ -171,15 +168,15 @@ var allowedImports = map[string]string{
 	"cluster/requests/paxos": "cql/schema",
 	"cluster/requests/paxos/ballots": "cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/requests/coordinator cluster/requests/replica cluster/ring " +
-		"cluster/tables/tableevents cql/schema cql/token storage",
+		"cluster/antientropy/tableevents cql/schema cql/token storage",
 	"cluster/requests/paxos/hidden": "cql/schema cql/types storage/request storage/row",
 	"cluster/requests/proxy": "cluster/admin cluster/admin/metrics cluster/admin/system cluster/internal/localdata cluster/internal/needs " +
-		"cluster/internal/ringview cluster/metadata cluster/migration/migrationbar cluster/peers/health/healthpart " +
+		"cluster/internal/ringview cluster/metadata cluster/requests/migrationbar cluster/peers/health/healthpart " +
 		"cluster/requests/coordinator cluster/requests/tracing cluster/requests/transaction cluster/ring cql cql/schema cql/token " +
 		"internal/latency planner/exec storage storage/request storage/row storage/sstable",
 	"cluster/requests/replica": "cluster/antientropy/hint cluster/antientropy/refill cluster/antientropy/repair cluster/messaging " +
 		"cluster/peers/clock cluster/requests/coordinator cluster/requests/paxos cluster/requests/stuck cluster/requests/transaction " +
-		"cluster/ring cluster/tables/tableevents cql cql/schema cql/token storage storage/answer storage/cdc storage/reading " +
+		"cluster/ring cluster/antientropy/tableevents cql cql/schema cql/token storage storage/answer storage/cdc storage/reading " +
 		"storage/request storage/row storage/sampler storage/sstable",
 	"cluster/requests/stuck":   "cql/schema storage/request",
 	"cluster/requests/tracing": "cluster/messaging cluster/requests/coordinator cql/schema cql/token cql/types storage/request storage/row",
@@ -194,35 +191,38 @@ var allowedImports = map[string]string{
 	"cluster/tables/atrest": "cluster/admin cluster/admin/checkup cluster/admin/metrics storage/crypt storage/disks storage/smallfile " +
 		"storage/vfs",
 	"cluster/tables/rewind": "cluster/feed cluster/feed/feedpart cluster/internal/needs cluster/internal/ringview cluster/metadata " +
-		"cluster/metadata/schemachange cluster/requests/coordinator cluster/requests/replica cluster/tables/tableevents " +
+		"cluster/tables/schemachange cluster/requests/coordinator cluster/requests/replica cluster/antientropy/tableevents " +
 		"cluster/tables/viewbuild cql/schema storage",
-	"cluster/tables/tableevents": "cluster/antientropy/repair/autorepair cluster/peers/clock cluster/requests/coordinator cluster/ring " +
+	"cluster/antientropy/tableevents": "cluster/antientropy/repair/autorepair cluster/peers/clock cluster/requests/coordinator cluster/ring " +
 		"cql/schema cql/token storage storage/answer storage/archive storage/request storage/row storage/vfs",
-	"cluster/tables/tableevents/peerevents": "cluster/internal/localdata cluster/internal/needs cluster/internal/ringview " +
-		"cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/tables/tableevents cql/schema cql/token",
+	"cluster/antientropy/tableevents/peerevents": "cluster/internal/localdata cluster/internal/needs cluster/internal/ringview " +
+		"cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/antientropy/tableevents cql/schema cql/token",
 	"cluster/tables/tableops": "cluster/admin cluster/admin/checkup cluster/antientropy/refill cluster/antientropy/refill/refillpart " +
 		"cluster/antientropy/repair/repairpart cluster/feed cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
-		"cluster/internal/ringview cluster/metadata cluster/metadata/schemachange cluster/migration/foreign " +
-		"cluster/migration/migrationbar cluster/peers/clock cluster/peers/gossip/gossippart cluster/requests/coordinator " +
-		"cluster/requests/replica cluster/ring cluster/tables/atrest cluster/tables/tableevents cluster/tables/viewbuild " +
+		"cluster/internal/ringview cluster/metadata cluster/tables/schemachange cluster/migration/foreign " +
+		"cluster/requests/migrationbar cluster/peers/clock cluster/peers/gossip/gossippart cluster/requests/coordinator " +
+		"cluster/requests/replica cluster/ring cluster/tables/atrest cluster/antientropy/tableevents cluster/tables/viewbuild " +
 		"cluster/topology/handover cluster/topology/membership cluster/topology/mover cql/schema cql/token storage storage/archive " +
 		"storage/cdc storage/compaction storage/disks storage/folder storage/manifest storage/row storage/snapshot storage/sstable " +
 		"storage/table storage/transfer storage/vfs",
 	"cluster/tables/truncation": "cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
-		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/migration/migrationbar cluster/requests/coordinator " +
-		"cluster/requests/replica cluster/ring cluster/tables/tableevents cql cql/schema storage storage/manifest",
+		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/migrationbar cluster/requests/coordinator " +
+		"cluster/requests/replica cluster/ring cluster/antientropy/tableevents cql cql/schema storage storage/manifest",
 	"cluster/tables/viewbuild": "cluster/admin/system cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/peers/clock cluster/requests/proxy cluster/ring cql cql/schema cql/token storage " +
 		"storage/request storage/row",
 	"cluster/tables/viewcheck": "cluster/admin cluster/admin/checkup cluster/admin/metrics cluster/antientropy/refill " +
 		"cluster/internal/internode cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview cluster/messaging " +
-		"cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/tables/tableevents cql " +
+		"cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/antientropy/tableevents cql " +
 		"cql/schema cql/token storage storage/compaction storage/request storage/row storage/viewdiff",
+	"cluster/topology/founding": "cluster/antientropy/repair cluster/internal/internode cluster/internal/lifetime " +
+		"cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/peers/clock cluster/requests/coordinator cql/schema " +
+		"cql/token storage",
 
 	"cluster/topology/handover": "cluster/admin cluster/antientropy/repair cluster/antientropy/repair/autorepair cluster/metadata " +
 		"cluster/requests/coordinator cluster/ring cql/schema cql/token storage",
 	"cluster/topology/membership": "cluster/admin cluster/antientropy/hint cluster/antientropy/refill cluster/antientropy/repair " +
-		"cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/loop cluster/internal/needs " +
+		"cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/messaging/loop cluster/internal/needs " +
 		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/clock cluster/peers/gossip " +
 		"cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/topology/handover cluster/topology/mover " +
 		"cluster/topology/stream cql/schema cql/token storage storage/vfs",
@@ -380,7 +380,7 @@ var allowedImports = map[string]string{
 	"internal/testutil/simring": "cluster/admin/system cluster/antientropy/hint cluster/antientropy/refill " +
 		"cluster/antientropy/repair/autorepair cluster/feed cluster/messaging cluster/metadata cluster/peers/clock " +
 		"cluster/requests/coordinator cluster/requests/paxos cluster/requests/replica cluster/requests/transaction cluster/ring " +
-		"cluster/tables/tableevents cluster/topology/mover cluster/topology/stream cql cql/schema cql/token cql/types " +
+		"cluster/antientropy/tableevents cluster/topology/mover cluster/topology/stream cql cql/schema cql/token cql/types " +
 		"internal/testutil/linearizable internal/testutil/serializable internal/testutil/simulator storage storage/answer " +
 		"storage/compaction storage/reading storage/request storage/row",
 	"internal/testutil/simulator": "cluster/messaging internal/harness storage/vfs",

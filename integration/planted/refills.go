@@ -2,7 +2,7 @@ package main
 
 const (
 	refill   = "cluster/antientropy/refill/"
-	marks    = "cluster/tables/tableevents/marks.go"
+	marks    = "cluster/antientropy/tableevents/marks.go"
 	marking  = "cluster/antientropy/refill/refillpart/marks.go"
 	promise  = "TestRefillKeepsPromise"
 	evidence = "TestNothingGoesWithoutEvidence"
@@ -17,18 +17,18 @@ var refillBugs = []bug{
 	{"refill: old imported tombstones leave no mark", "storage/pins.go", "purged = max(purged, t.MaxTimestamp)", "", nodes, promise},
 	{"refill: an upgrade leaves no mark", "cluster/node/node_engine.go", "err = n.Refills.TakeOver()", "", nodes, promise},
 	{"refill: a node without marks has purged nothing", marking, "; !keeps {", "; false {", nodes, promise},
-	{"refill: marks are not passed on", "cluster/tables/tableevents/peers.go", "&& g.Exists(id) {", "&& !g.Exists(id) {", nodes, promise},
+	{"refill: marks are not passed on", "cluster/antientropy/tableevents/peers.go", "&& g.Exists(id) {", "&& !g.Exists(id) {", nodes, promise},
 	{"refill: marks stay low after a rolling upgrade", marks, "err := g.cover(t.ID); err != nil", "err := error(nil); t == nil", nodes, promise},
 	{"refill: marks leave with a node", mover + "bootstrap.go", "d.learnMarks(ctx, streaming)", "d.learnMarks(ctx, streaming[:0])", nodes, "TestPurgeDuringMove"},
 	{"refill: marks of counters are ordinary", marking, "if t.Counter {", "if false {", ageTests, "TestRefillOfEachKind"},
-	{"refill: marks in memory count as saved", marks, "ok && timestamp <= saved.(int64)", "ok && saved == nil || timestamp <= known.PurgeMark(table)", "./cluster/tables/tableevents", "TestMarkAfterFullDisk"},
+	{"refill: marks in memory count as saved", marks, "ok && timestamp <= saved.(int64)", "ok && saved == nil || timestamp <= known.PurgeMark(table)", "./cluster/antientropy/tableevents", "TestMarkAfterFullDisk"},
 	{"refill: tombstones that can be purged are not fetched", repairFolder + "repair.go", " || r.surplus != nil {", " {", nodes, promise},
 	{"refill: rows above the mark are removed", refill + "settle.go", "UpTo: mark}", "UpTo: 1 << 62}", nodes, promise},
 	{"refill: the range is not fetched again", refill + "settle.go", "w.fetch(ctx, x.Range, x.sources)", "w.fetch(ctx, x.Range, nil)", nodes, promise},
 	{"refill: no snapshot is taken", refill + "settle.go", "return w.Snapshot(ctx, w.table)", "return nil", nodes, promise},
 	{"refill: a restored replica counts as whole", pinning, "events.NoteRestored(t.ID)", "nil", nodes, promise},
 	{"refill: a refilled replica counts as restored", marks, "(olderVersion || theirs[restored].Has(table))", "true", nodes, promise},
-	{"refill: a replica without data counts as whole", marks, "bare > 0 {", "bare < 0 {", "./cluster/tables/tableevents", "TestIncompleteAfterBareJoin"},
+	{"refill: a replica without data counts as whole", marks, "bare > 0 {", "bare < 0 {", "./cluster/antientropy/tableevents", "TestIncompleteAfterBareJoin"},
 	{"refill: a dead replica counts as whole", marking, "incomplete = append(incomplete, common(x)...)", "", nodes, promise},
 	{"refill: rows that are imported meanwhile are removed", "cluster/tables/tableops/hooks.go", "errors.Join(opts.Gaps.Spare(t.ID), ", "errors.Join(", nodes, promise},
 	{"refill: rows that this node owes are removed", marking, "t.Keyspace, metadata.Owed)", "t.Keyspace, metadata.Released)", nodes, "TestLossBesideEmptyReplica"},

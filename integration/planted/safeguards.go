@@ -68,7 +68,7 @@ var safeguards = []safeguard{
 		{"cluster/antientropy/refill/refillpart/salvage.go", "if !s.opts.Cluster.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"},
 	}},
 	{"week: a node that joined with a slow clock repeats an old TRUNCATE", "latecomer", "ring:625 kill:509 replace:315 latecomer:406", []edit{
-		{"cluster/tables/tableevents/records.go", "if m.Epoch == 0 || firstStart.Epoch == 0 {", "if true {"},
+		{"cluster/antientropy/tableevents/records.go", "if m.Epoch == 0 || firstStart.Epoch == 0 {", "if true {"},
 	}},
 	{"week: view updates after a step back count as truncated", "glitch", "skewring:682 powercut:214 purge:485 glitch:729", []edit{
 		{"cluster/peers/clock/clock.go", "count := advance(&c.count, r.count)", "count := r.wall"},

@@ -7,13 +7,15 @@ import (
 	"net/netip"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
 // Network connects this node to its peers.
 type Network interface {
-	coordinator.Network
+	// Call sends a request. It runs the callback "done" exactly once, and never before Call returns.
+	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
+	// Alive says whether n is believed to be up.
+	Alive(n *ring.Node) bool
 	Handle(v messaging.Verb, f messaging.Handler)
 }
 

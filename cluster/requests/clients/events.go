@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
+	"github.com/helenusdb/helenus/cluster/messaging/loop"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/peers/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"

@@ -8,9 +8,9 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
-	"github.com/helenusdb/helenus/cluster/migration/migrationbar"
-	"github.com/helenusdb/helenus/cluster/tables/tableevents"
+	"github.com/helenusdb/helenus/cluster/requests/migrationbar"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"

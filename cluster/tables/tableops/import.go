@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
 	"github.com/helenusdb/helenus/cluster/migration/foreign"
-	"github.com/helenusdb/helenus/cluster/migration/migrationbar"
-	"github.com/helenusdb/helenus/cluster/tables/tableevents"
+	"github.com/helenusdb/helenus/cluster/requests/migrationbar"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"

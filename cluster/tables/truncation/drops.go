@@ -5,9 +5,9 @@ import (
 	"log/slog"
 	"slices"
 
+	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cluster/tables/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/invariant"
 	"github.com/helenusdb/helenus/storage/manifest"

@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin/checkup"
 	"github.com/helenusdb/helenus/cluster/antientropy/repair/autorepair"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
-	"github.com/helenusdb/helenus/cluster/internal/loop"
+	"github.com/helenusdb/helenus/cluster/messaging/loop"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"

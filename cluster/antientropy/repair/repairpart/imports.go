@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/tables/tableevents"
+	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/wake"
