@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -25,8 +26,8 @@ type Change struct {
 //
 // Feed returns when ctx ends, when "handle" fails, when the database is closed, or when the feed is dropped or has failed.
 func (db *DB) Feed(ctx context.Context, name string, handle func([]Change) error) error {
-	err := admin.FollowFeed(ctx, name, db.node.Node.Feeds.PullFeed, func(batch []admin.FeedMessage) error {
-		return handle(sliceutil.Map(batch, func(m admin.FeedMessage) Change {
+	err := admin.FollowFeed(ctx, name, db.node.Node.Feeds.PullFeed, func(batch []operations.FeedMessage) error {
+		return handle(sliceutil.Map(batch, func(m operations.FeedMessage) Change {
 			at, _ := m.Resolved() // the time is zero for any other message
 			return Change{m.Key, m.Value, at}
 		}))

@@ -6,7 +6,7 @@
 //
 // gate.go decides who may call verbs, and console.go decides who may use the web console. relay.go passes calls on to other nodes.
 //
-// Within this module, the package may import only cluster/ring, packages of cql, storage/cdc, and small utilities. Source:
+// Within this module, the package may import only cluster/operations, packages of cql, storage/cdc, and small utilities. Source:
 // org.apache.cassandra.tools.NodeProbe, service.StorageServiceMBean.
 package admin
 
@@ -27,6 +27,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/event"
 )
 
@@ -50,50 +51,6 @@ const (
 // verbTime is the longest time that an admin operation (a verb) may run. The limit does not apply to long-running verbs, which are
 // declared with the flag "lasting" or "detached".
 const verbTime = time.Minute
-
-// The kinds of errors.
-const (
-	// KindArgument means that an argument is invalid or names something that does not exist.
-	KindArgument = "argument"
-	// KindRefused means that an argument is invalid, like KindArgument. It is used where Cassandra's nodetool reports a failure instead of
-	// a usage error.
-	KindRefused = "refused"
-	// KindFailed means that the call was understood but could not be carried out.
-	KindFailed = "failed"
-	// KindUnsupported means that this version lacks the feature.
-	KindUnsupported = "unsupported"
-	// KindDenied means that the caller is not authorized.
-	KindDenied = "denied"
-)
-
-// Error is the answer of an admin operation that has failed.
-type Error struct {
-	Kind    string `json:"kind"`
-	Message string `json:"error"`
-}
-
-// Error implements error.
-func (e *Error) Error() string { return e.Message }
-
-// Argument returns an error of KindArgument.
-func Argument(format string, args ...any) error {
-	return &Error{Kind: KindArgument, Message: fmt.Sprintf(format, args...)}
-}
-
-// Refused returns an error of KindRefused.
-func Refused(format string, args ...any) error {
-	return &Error{Kind: KindRefused, Message: fmt.Sprintf(format, args...)}
-}
-
-// Failed returns an error of KindFailed.
-func Failed(format string, args ...any) error {
-	return &Error{Kind: KindFailed, Message: fmt.Sprintf(format, args...)}
-}
-
-// Unsupported returns an error of KindUnsupported.
-func Unsupported(format string, args ...any) error {
-	return &Error{Kind: KindUnsupported, Message: fmt.Sprintf(format, args...)}
-}
 
 // Options configure a Server. Log must be set.
 type Options struct {
@@ -222,7 +179,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case slots <- struct{}{}:
 		defer func() { <-slots }()
 	default:
-		s.refuse(w, http.StatusServiceUnavailable, &Error{KindFailed, "too many admin requests at a time"})
+		s.refuse(w, http.StatusServiceUnavailable, &operations.Error{Kind: operations.KindFailed, Message: "too many admin requests at a time"})
 		return
 	}
 	if s.opts.TLS {
@@ -238,13 +195,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if status == http.StatusUnauthorized {
 			w.Header().Set("WWW-Authenticate", `Basic realm="helenus"`)
 		}
-		s.refuse(w, status, &Error{KindDenied, err.Error()})
+		s.refuse(w, status, &operations.Error{Kind: operations.KindDenied, Message: err.Error()})
 		return
 	}
 	// A call for this node by way of the relay has the same limits, so that a command for all nodes does the same on each.
 	byRelay := target != "" || from.isRelayed()
 	if byRelay && !s.isRelayed(r) {
-		s.refuse(w, http.StatusForbidden, &Error{KindDenied, r.URL.Path + " is not relayed between nodes"})
+		s.refuse(w, http.StatusForbidden, &operations.Error{Kind: operations.KindDenied, Message: r.URL.Path + " is not relayed between nodes"})
 		return
 	}
 	if forwards {
@@ -256,7 +213,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	name, ok := strings.CutPrefix(r.URL.Path, "/v1/")
 	if !ok {
-		s.refuse(w, http.StatusNotFound, &Error{KindArgument, "verbs are below /v1/"})
+		s.refuse(w, http.StatusNotFound, &operations.Error{Kind: operations.KindArgument, Message: "verbs are below /v1/"})
 		return
 	}
 	if name == "" && r.Method == http.MethodGet {
@@ -265,25 +222,25 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	v, ok := s.verbs[name]
 	if !ok {
-		s.refuse(w, http.StatusNotFound, &Error{KindArgument, fmt.Sprintf("unknown verb %q", name)})
+		s.refuse(w, http.StatusNotFound, &operations.Error{Kind: operations.KindArgument, Message: fmt.Sprintf("unknown verb %q", name)})
 		return
 	}
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
-		s.refuse(w, http.StatusMethodNotAllowed, &Error{KindArgument, "verbs are called by POST"})
+		s.refuse(w, http.StatusMethodNotAllowed, &operations.Error{Kind: operations.KindArgument, Message: "verbs are called by POST"})
 		return
 	}
 	if !hasJSON(r) {
-		s.refuse(w, http.StatusUnsupportedMediaType, &Error{KindArgument, "arguments are application/json"})
+		s.refuse(w, http.StatusUnsupportedMediaType, &operations.Error{Kind: operations.KindArgument, Message: "arguments are application/json"})
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	if err != nil {
-		s.refuse(w, http.StatusRequestEntityTooLarge, &Error{KindArgument, err.Error()})
+		s.refuse(w, http.StatusRequestEntityTooLarge, &operations.Error{Kind: operations.KindArgument, Message: err.Error()})
 		return
 	}
 	if byRelay && mayNamePaths(v.Spec, body) {
-		s.refuse(w, http.StatusForbidden, &Error{KindDenied, "paths and commands are not relayed between nodes"})
+		s.refuse(w, http.StatusForbidden, &operations.Error{Kind: operations.KindDenied, Message: "paths and commands are not relayed between nodes"})
 		return
 	}
 	began := time.Now()
@@ -313,7 +270,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (s *Server) Call(ctx context.Context, verb *Spec, arguments any) error {
 	v, ok := s.verbs[verb.Name]
 	if !ok {
-		return Unsupported("unknown verb %q", verb.Name)
+		return operations.Unsupported("unknown verb %q", verb.Name)
 	}
 	body, err := json.Marshal(arguments)
 	if err == nil {
@@ -332,28 +289,28 @@ func (v Handler) inTime(ctx context.Context, body []byte) (any, error) {
 	defer cancel()
 	result, err := v.call(ctx, body)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = Failed("%s has not ended within %v", v.Name, verbTime)
+		err = operations.Failed("%s has not ended within %v", v.Name, verbTime)
 	}
 	return result, err
 }
 
 // fail sends a verb's error to the client, with the HTTP status that fits the kind of error.
 func (s *Server) fail(w http.ResponseWriter, err error) {
-	e, ok := errors.AsType[*Error](err)
+	e, ok := errors.AsType[*operations.Error](err)
 	if !ok {
-		e = &Error{KindFailed, err.Error()}
+		e = &operations.Error{Kind: operations.KindFailed, Message: err.Error()}
 	}
 	status := http.StatusInternalServerError
 	switch e.Kind {
-	case KindArgument, KindRefused:
+	case operations.KindArgument, operations.KindRefused:
 		status = http.StatusBadRequest
-	case KindUnsupported:
+	case operations.KindUnsupported:
 		status = http.StatusNotImplemented
 	}
-	s.refuse(w, status, &Error{e.Kind, err.Error()})
+	s.refuse(w, status, &operations.Error{Kind: e.Kind, Message: err.Error()})
 }
 
-func (s *Server) refuse(w http.ResponseWriter, status int, e *Error) {
+func (s *Server) refuse(w http.ResponseWriter, status int, e *operations.Error) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	s.write(w, e)

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/harness"
 )
@@ -69,8 +70,8 @@ func (f *fakeNode) Snapshot(_ context.Context, tag string, skip bool, ttl time.D
 	return nil
 }
 
-func (f *fakeNode) ClearSnapshots(pick func(*Snapshot) bool) error {
-	for _, s := range []Snapshot{{Tag: "s", Keyspace: "ks", Created: 5}, {Tag: "t", Keyspace: "ks", Created: 9}, {Tag: "s", Keyspace: "other", Created: 7}} {
+func (f *fakeNode) ClearSnapshots(pick func(*operations.Snapshot) bool) error {
+	for _, s := range []operations.Snapshot{{Tag: "s", Keyspace: "ks", Created: 5}, {Tag: "t", Keyspace: "ks", Created: 9}, {Tag: "s", Keyspace: "other", Created: 7}} {
 		if pick(&s) {
 			f.asked = append(f.asked, s.Tag+"/"+s.Keyspace)
 		}
@@ -78,11 +79,11 @@ func (f *fakeNode) ClearSnapshots(pick func(*Snapshot) bool) error {
 	return nil
 }
 
-func (f *fakeNode) Compact(context.Context, Compact, []*schema.Table) error {
-	return Unsupported("not yet")
+func (f *fakeNode) Compact(context.Context, operations.Compact, []*schema.Table) error {
+	return operations.Unsupported("not yet")
 }
 
-func (f *fakeNode) InvalidateCache(CacheKind) error { return errors.New("disk on fire") }
+func (f *fakeNode) InvalidateCache(operations.CacheKind) error { return errors.New("disk on fire") }
 
 // send sends a request to a server that has no listener.
 func send(s *Server, change func(r *http.Request), verb, body string) (int, string) {

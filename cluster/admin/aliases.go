@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/tuning"
 )
 
@@ -66,13 +67,13 @@ func setTimeout(_ context.Context, n Tuner, a Timeout) error {
 	s := timeouts[a.Kind]
 	switch {
 	case a.MS < 0:
-		return Argument("timeout must be non-negative")
+		return operations.Argument("timeout must be non-negative")
 	case s == nil:
 		return UnknownTimeout(a.Kind)
 	case a.MS < s.Least:
-		return Argument("a timeout of 0 ms leaves replicas no time to answer")
+		return operations.Argument("a timeout of 0 ms leaves replicas no time to answer")
 	case a.MS > s.Most:
-		return Argument("a timeout of more than a day")
+		return operations.Argument("a timeout of more than a day")
 	}
 	return setNumber(n, s, a.MS)
 }
@@ -80,9 +81,9 @@ func setTimeout(_ context.Context, n Tuner, a Timeout) error {
 // UnknownTimeout returns the error for a kind of timeout that this node does not have.
 func UnknownTimeout(kind string) error {
 	if slices.Contains(TimeoutKinds, kind) {
-		return Unsupported("the timeout %s is of connections that this node does not have", kind)
+		return operations.Unsupported("the timeout %s is of connections that this node does not have", kind)
 	}
-	return Argument("Timeout type requires one of (%s (general rpc_timeout_in_ms))", strings.Join(TimeoutKinds, ", "))
+	return operations.Argument("Timeout type requires one of (%s (general rpc_timeout_in_ms))", strings.Join(TimeoutKinds, ", "))
 }
 
 // Throughput is a limit in MiB per second. 0 means no limit.
@@ -98,7 +99,7 @@ func getThroughput(_ context.Context, n Tuner, _ Nothing) (Throughput, error) {
 func setThroughput(_ context.Context, n Tuner, a Throughput) error {
 	mib := int64(a.MiB)
 	if a.MiB != float64(mib) || !tuning.CompactionThroughput.Allows(mib) {
-		return Argument("a throughput of %v MiB/s", a.MiB)
+		return operations.Argument("a throughput of %v MiB/s", a.MiB)
 	}
 	return setNumber(n, tuning.CompactionThroughput, mib)
 }
@@ -115,7 +116,7 @@ func getCompactors(_ context.Context, n Tuner, _ Nothing) (Compactors, error) {
 
 func setCompactors(_ context.Context, n Tuner, a Compactors) error {
 	if !tuning.Compactors.Allows(int64(a.Count)) {
-		return Argument("concurrent_compactors should be great than 0.")
+		return operations.Argument("concurrent_compactors should be great than 0.")
 	}
 	return setNumber(n, tuning.Compactors, int64(a.Count))
 }
@@ -149,7 +150,7 @@ func getStreamThroughput(_ context.Context, n Tuner, a StreamThroughput) (Stream
 func setStreamThroughput(_ context.Context, n Tuner, a StreamThroughput) error {
 	s := a.setting()
 	if a.BytesPerSecond == nil || !s.Allows(s.Number(*a.BytesPerSecond)) {
-		return Argument("Invalid data rate: value must be non-negative")
+		return operations.Argument("Invalid data rate: value must be non-negative")
 	}
 	return n.Tuning().Set(s, *a.BytesPerSecond)
 }
@@ -166,7 +167,7 @@ func hintWindow(_ context.Context, n Tuner, _ Nothing) (HintWindow, error) {
 
 func setHintWindow(_ context.Context, n Tuner, a HintWindow) error {
 	if !tuning.HintWindow.Allows(a.MS) {
-		return Argument("a window of %d ms", a.MS)
+		return operations.Argument("a window of %d ms", a.MS)
 	}
 	return setNumber(n, tuning.HintWindow, a.MS)
 }
@@ -178,7 +179,7 @@ type HintThrottle struct {
 
 func throttleHints(_ context.Context, n Tuner, a HintThrottle) error {
 	if !tuning.HintThrottle.Allows(a.KiB) {
-		return Argument("a throttle of %d KiB/s", a.KiB)
+		return operations.Argument("a throttle of %d KiB/s", a.KiB)
 	}
 	return setNumber(n, tuning.HintThrottle, a.KiB)
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/storage/cdc"
 )
 
@@ -51,7 +52,7 @@ func cdcRelease(_ context.Context, n Capturer, a Position) (Nothing, error) {
 		err = log.Release(a.Position)
 	}
 	if errors.Is(err, cdc.ErrAhead) {
-		err = Argument("%v", err)
+		err = operations.Argument("%v", err)
 	}
 	return Nothing{}, err
 }
@@ -64,7 +65,7 @@ func sendChanges(s *Server, w http.ResponseWriter, r *http.Request) error {
 	after, badAfter := strconv.ParseUint(cmp.Or(r.FormValue("after"), "0"), 10, 64)
 	follow, badFollow := strconv.ParseBool(cmp.Or(r.FormValue("follow"), "false"))
 	if badAfter != nil || badFollow != nil {
-		return Argument("after is a position, and follow is true or false")
+		return operations.Argument("after is a position, and follow is true or false")
 	}
 	log, err := mustPart[Capturer](s.node).Changes()
 	if err != nil {
@@ -72,7 +73,7 @@ func sendChanges(s *Server, w http.ResponseWriter, r *http.Request) error {
 	}
 	defer s.consumers.Add(-1)
 	if s.consumers.Add(1) > maxConsumers {
-		s.refuse(w, http.StatusServiceUnavailable, &Error{KindFailed, "too many consumers at a time"})
+		s.refuse(w, http.StatusServiceUnavailable, &operations.Error{Kind: operations.KindFailed, Message: "too many consumers at a time"})
 		return nil
 	}
 	w.Header().Set("Content-Type", "application/x-ndjson")
@@ -82,10 +83,10 @@ func sendChanges(s *Server, w http.ResponseWriter, r *http.Request) error {
 		// request.
 		panic(http.ErrAbortHandler)
 	case errors.Is(err, cdc.ErrGone):
-		s.refuse(w, http.StatusGone, &Error{KindRefused, err.Error()})
+		s.refuse(w, http.StatusGone, &operations.Error{Kind: operations.KindRefused, Message: err.Error()})
 		return nil
 	case errors.Is(err, cdc.ErrAhead):
-		return Argument("%v", err)
+		return operations.Argument("%v", err)
 	default:
 		return err
 	}

@@ -3,17 +3,18 @@ package admin
 import (
 	"context"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // Compactor has the methods behind the admin operations for compaction.
 type Compactor interface {
-	Indexed
-	Compact(ctx context.Context, c Compact, tables []*schema.Table) error
+	operations.Indexed
+	Compact(ctx context.Context, c operations.Compact, tables []*schema.Table) error
 	// Rewrite rewrites the SSTables of the tables, for upgradesstables or garbagecollect.
-	Rewrite(ctx context.Context, r Rewrite, tables []*schema.Table) error
-	CompactionStats() (CompactionStats, error)
-	CompactionHistory() ([]Compaction, error)
+	Rewrite(ctx context.Context, r operations.Rewrite, tables []*schema.Table) error
+	CompactionStats() (operations.CompactionStats, error)
+	CompactionHistory() ([]operations.Compaction, error)
 	SetAutoCompaction(on bool, tables []*schema.Table) error
 	// StopCompactions stops the compaction with the given id, or all compactions of the given kind. A kind is a name from Cassandra's
 	// OperationType. The warning says why nothing could be stopped.
@@ -23,11 +24,11 @@ type Compactor interface {
 	// CompactionThresholds returns min_threshold and max_threshold of a table.
 	CompactionThresholds(t *schema.Table) (low, high int, err error)
 	// Cleanup removes the data of token ranges that the node no longer owns. The warning names the rows that stay because they are owed.
-	Cleanup(ctx context.Context, a CleanupArguments, tables []*schema.Table) (warning string, err error)
+	Cleanup(ctx context.Context, a operations.CleanupArguments, tables []*schema.Table) (warning string, err error)
 	// ForceCompact compacts the SSTables that hold the given partition keys, ignoring gc_grace_seconds.
 	ForceCompact(ctx context.Context, t *schema.Table, keys []string) error
 	// EstimateCompression compresses samples of a table's SSTables in memory, and changes nothing.
-	EstimateCompression(ctx context.Context, t *schema.Table) (CompressionEstimate, error)
+	EstimateCompression(ctx context.Context, t *schema.Table) (operations.CompressionEstimate, error)
 }
 
 // These are the admin operations (verbs) that call the methods of the interface Compactor.
@@ -48,37 +49,17 @@ var (
 	EstimateCompressionVerb    = query("estimatecompression", lasting|undrained, estimateCompression)
 )
 
-// CompressionEstimate is the answer to estimatecompression. Its sizes are those of a table's Data.db files on one node, in bytes.
-type CompressionEstimate struct {
-	Uncompressed int64 `json:"uncompressed"`
-	Stored       int64 `json:"stored"`
-	// Other is the size of the files beside the data, such as indexes and filters. No compressor changes it.
-	Other int64 `json:"other"`
-	// Class is the compressor that the table has now, or "" if it has none.
-	Class string `json:"class"`
-	// Compressors is empty if the table has no data.
-	Compressors []CompressorEstimate `json:"compressors"`
-}
-
-// CompressorEstimate says what one compressor would make of a table, with chunks of 16 KiB.
-type CompressorEstimate struct {
-	Class string `json:"class"`
-	Bytes int64  `json:"bytes"`
-	// DecodeMicros is the time in which one chunk is decompressed.
-	DecodeMicros float64 `json:"decode_micros"`
-}
-
 // CompressionEstimator returns the work of estimatecompression as a function, for the web console.
-func CompressionEstimator(node Parts) func(context.Context, TableArguments) (CompressionEstimate, error) {
-	return func(ctx context.Context, a TableArguments) (CompressionEstimate, error) {
+func CompressionEstimator(node Parts) func(context.Context, TableArguments) (operations.CompressionEstimate, error) {
+	return func(ctx context.Context, a TableArguments) (operations.CompressionEstimate, error) {
 		return estimateCompression(ctx, mustPart[Compactor](node), a)
 	}
 }
 
-func estimateCompression(ctx context.Context, n Compactor, a TableArguments) (CompressionEstimate, error) {
+func estimateCompression(ctx context.Context, n Compactor, a TableArguments) (operations.CompressionEstimate, error) {
 	t, err := a.storedTable(n)
 	if err != nil {
-		return CompressionEstimate{}, err
+		return operations.CompressionEstimate{}, err
 	}
 	return n.EstimateCompression(ctx, t)
 }
@@ -105,8 +86,8 @@ type AutoCompactions struct {
 	Tables []AutoCompaction `json:"tables"`
 }
 
-func autoCompactions(_ context.Context, n Compactor, a Names) (AutoCompactions, error) {
-	tables, err := a.find(n.Schema(), Argument)
+func autoCompactions(_ context.Context, n Compactor, a operations.Names) (AutoCompactions, error) {
+	tables, err := a.Find(n.Schema(), operations.Argument)
 	if err != nil {
 		return AutoCompactions{}, err
 	}
@@ -139,23 +120,15 @@ func compactionThresholds(_ context.Context, n Compactor, a TableArguments) (Thr
 	return Thresholds{low, high}, err
 }
 
-// CleanupArguments are the arguments of cleanup.
-type CleanupArguments struct {
-	Names
-	Jobs        int  `json:"jobs,omitempty" flag:"-j --jobs" help:"Number of sstables to work on simultanously, 0 to use all available compaction threads"`
-	GiveUpOwed  bool `json:"give_up_owed,omitempty" flag:"--give-up-owed" help:"Also remove the rows that this node still owes to their owners. They may be the last copy"`
-	DeliverOwed bool `json:"deliver_owed,omitempty" flag:"--deliver-owed" help:"Also deliver the owed rows that may have been deleted. Deleted rows may come back"`
-}
-
-func cleanup(ctx context.Context, n Compactor, a CleanupArguments) (warning string, err error) {
-	tables, err := a.find(n.Schema(), Failed)
+func cleanup(ctx context.Context, n Compactor, a operations.CleanupArguments) (warning string, err error) {
+	tables, err := a.Find(n.Schema(), operations.Failed)
 	switch {
 	case err != nil:
 		return "", err
 	case a.GiveUpOwed && a.DeliverOwed:
-		return "", Argument("--give-up-owed and --deliver-owed exclude each other")
+		return "", operations.Argument("--give-up-owed and --deliver-owed exclude each other")
 	case (a.GiveUpOwed || a.DeliverOwed) && len(a.Tables) > 0:
-		return "", Argument("Rows are owed by keyspace, so --give-up-owed and --deliver-owed take no tables")
+		return "", operations.Argument("Rows are owed by keyspace, so --give-up-owed and --deliver-owed take no tables")
 	}
 	return n.Cleanup(ctx, a, tables)
 }
@@ -174,35 +147,25 @@ func forceCompact(ctx context.Context, n Compactor, a ForceCompactArguments) err
 	return n.ForceCompact(ctx, t, a.Keys)
 }
 
-// Compact describes a major compaction or a user-defined compaction.
-type Compact struct {
-	SplitOutput bool     `json:"split_output,omitempty"`
-	UserDefined bool     `json:"user_defined,omitempty"`
-	Files       []string `json:"files,omitempty"`
-	StartToken  string   `json:"start_token,omitempty"`
-	EndToken    string   `json:"end_token,omitempty"`
-	Partition   string   `json:"partition,omitempty"`
-}
-
 // CompactArguments are the arguments of nodetool compact.
 type CompactArguments struct {
-	Names
-	Compact
+	operations.Names
+	operations.Compact
 }
 
 func compact(ctx context.Context, n Compactor, a CompactArguments) error {
 	if a.UserDefined {
 		if len(a.Files) == 0 {
-			return Argument("name the files of a user-defined compaction")
+			return operations.Argument("name the files of a user-defined compaction")
 		}
 		return n.Compact(ctx, a.Compact, nil)
 	}
 	if a.SplitOutput && (a.StartToken != "" || a.EndToken != "") {
-		return Argument("Invalid option combination: Can not use split-output here")
+		return operations.Argument("Invalid option combination: Can not use split-output here")
 	}
-	tables, err := a.withIndexes(n)
+	tables, err := a.WithIndexes(n)
 	if a.StartToken != "" || a.EndToken != "" || a.Partition != "" { // tokens and keys do not apply to an index
-		tables, err = a.find(n.Schema(), Refused)
+		tables, err = a.Find(n.Schema(), operations.Refused)
 	}
 	if err != nil {
 		return err
@@ -210,36 +173,9 @@ func compact(ctx context.Context, n Compactor, a CompactArguments) error {
 	return n.Compact(ctx, a.Compact, tables)
 }
 
-// Rewrite says how to rewrite SSTables.
-type Rewrite struct {
-	// Kind is upgradesstables, recompress_sstables or garbagecollect.
-	Kind string `json:"kind"`
-	Jobs int    `json:"jobs,omitempty"`
-	// NoValidate, NoSnapshot and SkipCorrupted apply to scrub.
-	NoValidate    bool `json:"no_validate,omitempty" noeffect:"nodetool scrub -n"`
-	NoSnapshot    bool `json:"no_snapshot,omitempty"`
-	SkipCorrupted bool `json:"skip_corrupted,omitempty"`
-	// KeepDoubtful makes the refills that are waiting keep the rows that may have been deleted. It applies to scrub.
-	KeepDoubtful bool `json:"keep_doubtful,omitempty"`
-	// All makes upgradesstables also rewrite the SSTables that already have the current version. A nonzero MaxTimestamp limits the rewrite
-	// to SSTables that were created before that time.
-	All          bool  `json:"all,omitempty"`
-	MaxTimestamp int64 `json:"max_timestamp,omitempty"`
-	// Cells, if true, makes garbagecollect remove overwritten cells too.
-	Cells bool `json:"cells,omitempty"`
-	// Alone makes garbagecollect ignore the deletions in other SSTables.
-	Alone bool `json:"alone,omitempty"`
-}
-
-// RewriteArguments are the arguments of scrub, upgradesstables and garbagecollect.
-type RewriteArguments struct {
-	Names
-	Rewrite
-}
-
-func rewrite(kind string) func(context.Context, Compactor, RewriteArguments) error {
-	return func(ctx context.Context, n Compactor, a RewriteArguments) error {
-		tables, err := a.withIndexes(n)
+func rewrite(kind string) func(context.Context, Compactor, operations.RewriteArguments) error {
+	return func(ctx context.Context, n Compactor, a operations.RewriteArguments) error {
+		tables, err := a.WithIndexes(n)
 		if err != nil {
 			return err
 		}
@@ -248,58 +184,13 @@ func rewrite(kind string) func(context.Context, Compactor, RewriteArguments) err
 	}
 }
 
-// CompactionStats is the answer to compactionstats.
-type CompactionStats struct {
-	Compactors       int                `json:"concurrent_compactors"`
-	Pending          map[string]int     `json:"pending_tasks"` // by keyspace.table
-	Completed        int64              `json:"compactions_completed"`
-	Compacted        int64              `json:"data_compacted"` // bytes
-	Aborted          int64              `json:"compactions_aborted"`
-	Reduced          int64              `json:"compactions_reduced"`
-	Dropped          int64              `json:"sstables_dropped_from_compaction"`
-	FifteenMinute    float64            `json:"fifteen_minute_rate"` // compactions a minute
-	Mean             float64            `json:"mean_rate"`           // compactions an hour
-	Throughput       float64            `json:"compaction_throughput_mib"`
-	Active           []ActiveCompaction `json:"active_compactions"`
-	RemainingSeconds int64              `json:"active_compaction_remaining_time"` // -1: not known
-}
-
-// ActiveCompaction describes a running compaction. The fields Completed and Total measure its progress, and the field Unit names their
-// unit.
-type ActiveCompaction struct {
-	ID        string `json:"id"`
-	Kind      string `json:"compaction_type"`
-	Keyspace  string `json:"keyspace"`
-	Table     string `json:"table"`
-	Completed int64  `json:"completed"`
-	Total     int64  `json:"total"`
-	Unit      string `json:"unit"`
-	// SSTables is the number of SSTables that the compaction reads.
-	SSTables int `json:"sstables"`
-	// Directory is the folder to which the compaction writes.
-	Directory string `json:"target_directory"`
-}
-
-func compactionStats(_ context.Context, n Compactor, _ Nothing) (CompactionStats, error) {
+func compactionStats(_ context.Context, n Compactor, _ Nothing) (operations.CompactionStats, error) {
 	return n.CompactionStats()
-}
-
-// Compaction is a finished compaction.
-type Compaction struct {
-	ID       string `json:"id"`
-	Keyspace string `json:"keyspace_name"`
-	Table    string `json:"columnfamily_name"`
-	At       int64  `json:"compacted_at"` // milliseconds since 1970
-	In       int64  `json:"bytes_in"`
-	Out      int64  `json:"bytes_out"`
-	// Merged[n] is the number of rows that were merged from n SSTables.
-	Merged     map[int]int64     `json:"rows_merged"`
-	Properties map[string]string `json:"compaction_properties"`
 }
 
 // CompactionHistory is the answer to compactionhistory.
 type CompactionHistory struct {
-	Compactions []Compaction `json:"compactions"`
+	Compactions []operations.Compaction `json:"compactions"`
 }
 
 func compactionHistory(_ context.Context, n Compactor, _ Nothing) (CompactionHistory, error) {
@@ -307,9 +198,9 @@ func compactionHistory(_ context.Context, n Compactor, _ Nothing) (CompactionHis
 	return CompactionHistory{list}, err
 }
 
-func autoCompaction(on bool) func(context.Context, Compactor, Names) error {
-	return func(_ context.Context, n Compactor, a Names) error {
-		tables, err := a.find(n.Schema(), Argument)
+func autoCompaction(on bool) func(context.Context, Compactor, operations.Names) error {
+	return func(_ context.Context, n Compactor, a operations.Names) error {
+		tables, err := a.Find(n.Schema(), operations.Argument)
 		if err != nil {
 			return err
 		}

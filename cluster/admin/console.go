@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // Visitor describes the browser that has sent a request to the web console.
@@ -34,7 +36,7 @@ func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) bool {
 		v = Visitor{addressOf(r.RemoteAddr), addressOf(who.conn.LocalAddr().String()), who.encrypted()}
 	}
 	if status, err := s.admitVisitor(r, v); err != nil {
-		s.refuse(w, status, &Error{KindDenied, err.Error()})
+		s.refuse(w, status, &operations.Error{Kind: operations.KindDenied, Message: err.Error()})
 	} else if r.Method == http.MethodPost {
 		s.opts.Console.ServeCall(w, r, v)
 	} else {

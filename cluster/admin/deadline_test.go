@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -25,7 +26,7 @@ func work(ctx context.Context) error {
 
 func (slowNode) Flush(ctx context.Context, _ []*schema.Table) error { return work(ctx) }
 
-func (slowNode) VerifyTables(ctx context.Context, _ Verify, _ []*schema.Table) error {
+func (slowNode) VerifyTables(ctx context.Context, _ operations.Verify, _ []*schema.Table) error {
 	return work(ctx)
 }
 
@@ -35,9 +36,9 @@ func (slowNode) ViewBuildStatus(ctx context.Context, _, _ string) (map[string]st
 
 func (slowNode) SnapshotSpace() (map[[2]string]int64, error) { return nil, nil }
 
-func (slowNode) TableStats(*schema.Table) (TableStats, error) {
+func (slowNode) TableStats(*schema.Table) (operations.TableStats, error) {
 	time.Sleep(time.Minute + time.Second)
-	return TableStats{}, nil
+	return operations.TableStats{}, nil
 }
 
 // TestWorkOfVerbsEnds checks when the work of a verb ends, for a caller that leaves after some time.

@@ -1,16 +1,20 @@
 package admin
 
-import "context"
+import (
+	"context"
+
+	"github.com/helenusdb/helenus/cluster/operations"
+)
 
 // HintKeeper has the methods behind the admin operations about hints. Source: org.apache.cassandra.hints.HintsServiceMBean.
 type HintKeeper interface {
-	Handoff() Handoff
+	Handoff() operations.Handoff
 	PauseHints(on bool) error
 	// KeepHintsFor turns the storing of hints for the nodes of a data center on or off.
 	KeepHintsFor(dc string, on bool) error
 	// TruncateHints drops the hints for the node with the given address. If the address is empty, it drops the hints for all nodes.
 	TruncateHints(address string) error
-	PendingHints() []PendingHints
+	PendingHints() []operations.PendingHints
 }
 
 // These are the admin operations (verbs) that call the methods of the interface HintKeeper.
@@ -23,14 +27,6 @@ var (
 	TruncateHintsVerb     = command("truncatehints", 0, truncateHints)
 	ListPendingHintsVerb  = query("listpendinghints", harmless, pendingHints)
 )
-
-// Handoff is the answer to statushandoff.
-type Handoff struct {
-	Running     bool     `json:"running"`
-	Paused      bool     `json:"paused"`
-	DisabledDCs []string `json:"disabled_data_centers,omitempty"`
-	WindowMS    int64    `json:"window_ms"`
-}
 
 func pauseHints(on bool) func(context.Context, HintKeeper, Nothing) error {
 	return func(_ context.Context, n HintKeeper, _ Nothing) error { return n.PauseHints(on) }
@@ -56,20 +52,7 @@ func truncateHints(_ context.Context, n HintKeeper, a AddressArguments) error {
 
 // AllPendingHints is the answer to listpendinghints.
 type AllPendingHints struct {
-	Hosts []PendingHints `json:"hosts"`
-}
-
-// PendingHints describes the hints stored for a node. Times are milliseconds since 1970.
-type PendingHints struct {
-	HostID     string `json:"host_id"`
-	Address    string `json:"address"`
-	Port       int    `json:"port"`
-	Rack       string `json:"rack"`
-	DataCenter string `json:"data_center"`
-	Status     string `json:"status"` // UP or DOWN
-	Files      int    `json:"total_files"`
-	Newest     int64  `json:"newest"`
-	Oldest     int64  `json:"oldest"`
+	Hosts []operations.PendingHints `json:"hosts"`
 }
 
 func pendingHints(_ context.Context, n HintKeeper, _ Nothing) (AllPendingHints, error) {

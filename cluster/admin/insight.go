@@ -1,6 +1,10 @@
 package admin
 
-import "github.com/helenusdb/helenus/cql/statements"
+import (
+	"github.com/helenusdb/helenus/cql/statements"
+
+	"github.com/helenusdb/helenus/cluster/operations"
+)
 
 // These verbs ask all nodes what they have done. Their handlers come from Options.Extra.
 var (
@@ -10,15 +14,15 @@ var (
 
 // Asked identifies a member to which a question was put.
 type Asked struct {
-	Address string  `json:"address"`
-	HostID  string  `json:"host_id"`
-	Silence Silence `json:"silence,omitempty"`
+	Address string             `json:"address"`
+	HostID  string             `json:"host_id"`
+	Silence operations.Silence `json:"silence,omitempty"`
 }
 
 // NoHistory is the Silence of a node with history_enabled: false. PartialHistory is that of a node which could tell only what it has in memory.
 const (
-	NoHistory      Silence = "history is off"
-	PartialHistory Silence = "disk too slow, so only the last minutes"
+	NoHistory      operations.Silence = "history is off"
+	PartialHistory operations.Silence = "disk too slow, so only the last minutes"
 )
 
 // QuerySelection holds the arguments of topqueries.

@@ -1,6 +1,10 @@
 package admin
 
-import "github.com/helenusdb/helenus/cql/schema"
+import (
+	"github.com/helenusdb/helenus/cql/schema"
+
+	"github.com/helenusdb/helenus/cluster/operations"
+)
 
 // LargestPartitionsVerb completes the answer of TableStatsVerb. It is a verb of its own because it shows keys, and so is not harmless.
 // Its handler comes from Options.Extra.
@@ -9,24 +13,10 @@ var LargestPartitionsVerb = declare[StatsArguments, LargestPartitions]("largestp
 // LargestPartitions is the answer to largestpartitions. Nodes of different versions exchange it, so a field must keep its name and meaning.
 type LargestPartitions struct {
 	// Tables leaves out the tables that have no partition to list.
-	Tables []TablePartitions `json:"tables,omitempty"`
-	At     int64             `json:"at"` // milliseconds since 1970
+	Tables []operations.TablePartitions `json:"tables,omitempty"`
+	At     int64                        `json:"at"` // milliseconds since 1970
 	// Unread is the uncompressed size in bytes of the data that the lists do not cover yet. Each call reads some more.
 	Unread int64 `json:"unread,omitempty"`
-}
-
-// TablePartitions lists the partitions of a table that have the most bytes and the most tombstones, the highest first.
-type TablePartitions struct {
-	Keyspace     string            `json:"keyspace"`
-	Table        string            `json:"table"`
-	BySize       []RankedPartition `json:"by_size,omitempty"`
-	ByTombstones []RankedPartition `json:"by_tombstones,omitempty"`
-}
-
-// RankedPartition is a partition key as text, with the partition's uncompressed bytes or its number of tombstones.
-type RankedPartition struct {
-	Key    string `json:"key"`
-	Figure int64  `json:"figure"`
 }
 
 // Selector returns a function that reports whether the arguments select a table.

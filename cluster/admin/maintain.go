@@ -5,18 +5,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // Maintainer has the methods behind the admin operations for maintenance, such as flush, drain, verify and import.
 type Maintainer interface {
-	Indexed
+	operations.Indexed
 	Flush(ctx context.Context, tables []*schema.Table) error
 	Drain(ctx context.Context) error
-	VerifyTables(ctx context.Context, v Verify, tables []*schema.Table) error
-	Import(ctx context.Context, i Import, t *schema.Table) (ImportResult, error)
+	VerifyTables(ctx context.Context, v operations.Verify, tables []*schema.Table) error
+	Import(ctx context.Context, i operations.Import, t *schema.Table) (operations.ImportResult, error)
 	// InvalidateCache empties the key or the row cache.
-	InvalidateCache(kind CacheKind) error
+	InvalidateCache(kind operations.CacheKind) error
 	SetCompactionThresholds(t *schema.Table, low, high int) error
 	RebuildIndex(ctx context.Context, t *schema.Table, name string) error
 	// DataPaths returns the folders of a table, or of an index's table.
@@ -33,8 +34,8 @@ var (
 	FlushVerb                  = command("flush", detached, flush).offered("Flush one or more tables")
 	DrainVerb                  = command("drain", detached, drain).offered("Drain the node (stop accepting writes and flush all tables)")
 	VerifyVerb                 = command("verify", lasting, verify)
-	InvalidateKeyCacheVerb     = command("invalidatekeycache", 0, invalidate(KeyCache)).offered("Invalidate the key cache")
-	InvalidateRowCacheVerb     = command("invalidaterowcache", 0, invalidate(RowCache)).offered("Invalidate the row cache")
+	InvalidateKeyCacheVerb     = command("invalidatekeycache", 0, invalidate(operations.KeyCache)).offered("Invalidate the key cache")
+	InvalidateRowCacheVerb     = command("invalidaterowcache", 0, invalidate(operations.RowCache)).offered("Invalidate the row cache")
 	SetCompactionThresholdVerb = command("setcompactionthreshold", 0, setThresholds)
 	RebuildIndexVerb           = command("rebuild_index", detached|undrained, rebuildIndex)
 	CheckTablesVerb            = query("checktables", 0, checkTables)
@@ -57,12 +58,12 @@ func setThresholds(_ context.Context, n Maintainer, a ThresholdArguments) error 
 	case err != nil:
 		return err
 	case a.Low > a.High:
-		return Argument("Min threshold cannot be greater than max.")
+		return operations.Argument("Min threshold cannot be greater than max.")
 	case a.High == 0:
-		return Refused("Disabling compaction by setting min_compaction_threshold or max_compaction_threshold to 0 is deprecated, " +
+		return operations.Refused("Disabling compaction by setting min_compaction_threshold or max_compaction_threshold to 0 is deprecated, " +
 			"set the compaction strategy option 'enabled' to 'false' instead or use the nodetool command 'disableautocompaction'.")
 	case a.Low < 2:
-		return Argument("Min threshold must be at least 2")
+		return operations.Argument("Min threshold must be at least 2")
 	}
 	return n.SetCompactionThresholds(t, a.Low, a.High)
 }
@@ -78,7 +79,7 @@ func rebuildIndex(ctx context.Context, n Maintainer, a IndexArguments) error {
 	for i := 0; i < len(a.Indexes) && err == nil; i++ {
 		name := strings.TrimPrefix(a.Indexes[i], t.Name+".")
 		if t.Index(name) == nil {
-			return Argument("%s.%s has no index %s", t.Keyspace, t.Name, name)
+			return operations.Argument("%s.%s has no index %s", t.Keyspace, t.Name, name)
 		}
 		err = n.RebuildIndex(ctx, t, name)
 	}
@@ -87,8 +88,8 @@ func rebuildIndex(ctx context.Context, n Maintainer, a IndexArguments) error {
 
 // checkTables only checks that the named tables exist. It handles the nodetool commands that Helenus accepts for compatibility, but that
 // have no work to do in Helenus.
-func checkTables(_ context.Context, n Maintainer, a Names) (Nothing, error) {
-	_, err := a.find(n.Schema(), Refused)
+func checkTables(_ context.Context, n Maintainer, a operations.Names) (Nothing, error) {
+	_, err := a.Find(n.Schema(), operations.Refused)
 	return Nothing{}, err
 }
 
@@ -96,7 +97,7 @@ func checkTables(_ context.Context, n Maintainer, a Names) (Nothing, error) {
 type DataPaths map[string]map[string][]string
 
 func dataPaths(_ context.Context, n Maintainer, a StatsArguments) (DataPaths, error) {
-	all, err := (&Names{}).find(n.Schema(), Argument)
+	all, err := (&operations.Names{}).Find(n.Schema(), operations.Argument)
 	out := DataPaths{}
 	for _, base := range all {
 		for _, t := range append(n.IndexTables(base), base) {
@@ -127,8 +128,8 @@ func viewBuildStatus(ctx context.Context, n Maintainer, a TableArguments) (map[s
 
 func replayBatches(_ context.Context, n Maintainer, _ Nothing) error { return n.ReplayBatches() }
 
-func flush(ctx context.Context, n Maintainer, a Names) error {
-	tables, err := a.find(n.Schema(), Refused)
+func flush(ctx context.Context, n Maintainer, a operations.Names) error {
+	tables, err := a.Find(n.Schema(), operations.Refused)
 	if err != nil {
 		return err
 	}
@@ -137,95 +138,48 @@ func flush(ctx context.Context, n Maintainer, a Names) error {
 
 func drain(ctx context.Context, n Maintainer, _ Nothing) error { return n.Drain(ctx) }
 
-// Verify says how to check SSTables.
-type Verify struct {
-	Extended     bool `json:"extended,omitempty"`
-	Quick        bool `json:"quick,omitempty"`
-	CheckVersion bool `json:"check_version,omitempty"`
-	CheckTokens  bool `json:"check_tokens,omitempty"`
-	// MarkUnrepaired says that an SSTable is marked as unrepaired if it turns out to be damaged.
-	MarkUnrepaired bool `json:"mark_unrepaired,omitempty"`
-	// FailurePolicy says that the disk failure policy is applied if an SSTable turns out to be damaged.
-	FailurePolicy bool `json:"failure_policy,omitempty"`
-}
-
 // VerifyArguments are the arguments of nodetool verify.
 type VerifyArguments struct {
-	Names
-	Verify
+	operations.Names
+	operations.Verify
 }
 
 func verify(ctx context.Context, n Maintainer, a VerifyArguments) error {
-	tables, err := a.withIndexes(n)
+	tables, err := a.WithIndexes(n)
 	if err != nil {
 		return err
 	}
 	return n.VerifyTables(ctx, a.Verify, tables)
 }
 
-// CacheKind is one of the caches.
-type CacheKind string
-
-// The caches that can be emptied.
-const (
-	KeyCache CacheKind = "key"
-	RowCache CacheKind = "row"
-)
-
-func invalidate(kind CacheKind) func(context.Context, Maintainer, Nothing) error {
+func invalidate(kind operations.CacheKind) func(context.Context, Maintainer, Nothing) error {
 	return func(_ context.Context, n Maintainer, _ Nothing) error { return n.InvalidateCache(kind) }
-}
-
-// Import describes an import of SSTable folders into a table.
-type Import struct {
-	Directories []string `json:"directories"`
-	// Snapshot names a snapshot of the table that the node copies in, instead of Directories.
-	Snapshot string `json:"snapshot,omitempty"`
-	// KeepLevel and KeepRepaired preserve the SSTables' level and repair state.
-	KeepLevel    bool `json:"keep_level,omitempty"`
-	KeepRepaired bool `json:"keep_repaired,omitempty"`
-	NoVerify     bool `json:"no_verify,omitempty"`
-	NoTokens     bool `json:"no_tokens,omitempty"`
-	Extended     bool `json:"extended_verify,omitempty"`
-	Copy         bool `json:"copy_data,omitempty"`
-	KeepCaches   bool `json:"no_invalidate_caches,omitempty" noeffect:"nodetool import -c"`
-	// SkipDropped accepts SSTables whose values stay hidden because their column was dropped and added again.
-	SkipDropped bool `json:"skip_dropped,omitempty"`
-	// Refresh imports the SSTables that were put into the table's own folder, as nodetool refresh does.
-	Refresh bool `json:"refresh,omitempty"`
-}
-
-// ImportResult is the result of an import.
-type ImportResult struct {
-	Imported int `json:"imported"` // SSTables
-	// Failed lists the directories that were not imported. The key is the directory, and the value is the reason.
-	Failed map[string]string `json:"failed,omitempty"`
-	// Warning describes work that the node still has to do after the import.
-	Warning string `json:"warning,omitempty"`
 }
 
 // ImportArguments are the arguments of nodetool import.
 type ImportArguments struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
-	Import
+	operations.Import
 }
 
-func (a ImportArguments) names() Names { return Names{a.Keyspace, []string{a.Table}} }
+func (a ImportArguments) Selected() operations.Names {
+	return operations.Names{Keyspace: a.Keyspace, Tables: []string{a.Table}}
+}
 
-func importTables(ctx context.Context, n Maintainer, a ImportArguments) (ImportResult, error) {
+func importTables(ctx context.Context, n Maintainer, a ImportArguments) (operations.ImportResult, error) {
 	var t *schema.Table
 	if ks := n.Schema().Keyspaces.At(a.Keyspace); ks != nil {
 		t = ks.Tables.At(a.Table)
 	}
 	if t == nil || t.Virtual {
-		return ImportResult{}, Argument(unknownTable, a.Keyspace, a.Table)
+		return operations.ImportResult{}, operations.Argument(operations.UnknownTable, a.Keyspace, a.Table)
 	}
 	if a.Snapshot != "" && (len(a.Directories) > 0 || a.Refresh) {
-		return ImportResult{}, Argument("import takes either a snapshot or directories")
+		return operations.ImportResult{}, operations.Argument("import takes either a snapshot or directories")
 	}
 	if len(a.Directories) == 0 && a.Snapshot == "" && !a.Refresh {
-		return ImportResult{}, Argument("import requires keyspace, table name and directories")
+		return operations.ImportResult{}, operations.Argument("import requires keyspace, table name and directories")
 	}
 	return n.Import(ctx, a.Import, t)
 }

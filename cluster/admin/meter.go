@@ -1,9 +1,11 @@
 package admin
 
+import "github.com/helenusdb/helenus/cluster/operations"
+
 // Meter has the methods behind the admin operations about a node's traffic.
 type Meter interface {
 	NetStats() NetStats
-	PoolStats() PoolStats
+	PoolStats() operations.PoolStats
 	ProxyHistograms() ProxyHistograms
 }
 
@@ -38,37 +40,13 @@ type Messages struct {
 	Dropped   int64  `json:"dropped"`
 }
 
-// PoolStats is the answer to tpstats.
-type PoolStats struct {
-	Pools []Pool     `json:"thread_pools"`
-	Verbs []VerbWait `json:"messages"`
-}
-
-// Pool counts the tasks of one kind. Name is the name of the thread pool that runs such tasks in Cassandra.
-type Pool struct {
-	Name           string `json:"name"`
-	Active         int64  `json:"active"`
-	Pending        int64  `json:"pending"`
-	Completed      int64  `json:"completed"`
-	Blocked        int64  `json:"blocked"`
-	BlockedAllTime int64  `json:"all_time_blocked"`
-}
-
-// VerbWait describes the internode messages of one type: how many were dropped, and how long they waited in the queue. The waiting times
-// are in microseconds.
-type VerbWait struct {
-	Verb    string      `json:"verb"`
-	Dropped int64       `json:"dropped"`
-	Waited  Percentiles `json:"waited_micros"`
-}
-
 // ProxyHistograms is the answer to proxyhistograms. It holds the latencies of the client requests that this node has coordinated, in
 // microseconds. A field is nil if there were no requests of its kind.
 type ProxyHistograms struct {
-	Read      *Percentiles `json:"read"`
-	Write     *Percentiles `json:"write"`
-	Range     *Percentiles `json:"range"`
-	CASRead   *Percentiles `json:"cas_read"`
-	CASWrite  *Percentiles `json:"cas_write"`
-	ViewWrite *Percentiles `json:"view_write"`
+	Read      *operations.Percentiles `json:"read"`
+	Write     *operations.Percentiles `json:"write"`
+	Range     *operations.Percentiles `json:"range"`
+	CASRead   *operations.Percentiles `json:"cas_read"`
+	CASWrite  *operations.Percentiles `json:"cas_write"`
+	ViewWrite *operations.Percentiles `json:"view_write"`
 }

@@ -1,6 +1,10 @@
 package admin
 
-import "context"
+import (
+	"context"
+
+	"github.com/helenusdb/helenus/cluster/operations"
+)
 
 // Mover has the methods behind the admin operations that change the ring. A warning of these methods names the keyspaces whose last
 // copy may have left with a node.
@@ -25,7 +29,7 @@ type Mover interface {
 	Move(ctx context.Context, token string) error
 	// CancelMove cancels the move or the removal of the node with the given host ID. An empty id means this node.
 	CancelMove(ctx context.Context, id string) error
-	Rebuild(ctx context.Context, o RebuildOptions) error
+	Rebuild(ctx context.Context, o operations.RebuildOptions) error
 }
 
 // These are the admin operations (verbs) that call the methods of the interface Mover.
@@ -113,16 +117,7 @@ func cancelMove(ctx context.Context, n Mover, a RemoveArguments) error {
 	return n.CancelMove(ctx, a.Node)
 }
 
-// RebuildOptions say which data a node streams in a rebuild, and from which nodes. An empty field sets no restriction.
-type RebuildOptions struct {
-	DataCenter     string   `json:"data_center,omitempty"`
-	ExcludeLocalDC bool     `json:"exclude_local_dc,omitempty"`
-	Sources        []string `json:"sources,omitempty"`
-	Keyspace       string   `json:"keyspace,omitempty"`
-	Tokens         string   `json:"tokens,omitempty"` // as "(1,2],(5,9]"
-}
-
-func rebuild(ctx context.Context, n Mover, a RebuildOptions) error {
+func rebuild(ctx context.Context, n Mover, a operations.RebuildOptions) error {
 	return n.Rebuild(ctx, a)
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/backoff"
 )
 
@@ -46,10 +47,10 @@ var watchingLocks sync.Mutex
 func sendLockProfile(s *Server, w http.ResponseWriter, r *http.Request) error {
 	seconds, _ := strconv.Atoi(cmp.Or(r.FormValue("seconds"), "30"))
 	if seconds < 1 || seconds > maxProfile {
-		return Argument("seconds must be between 1 and %d", maxProfile)
+		return operations.Argument("seconds must be between 1 and %d", maxProfile)
 	}
 	if !watchingLocks.TryLock() {
-		return Refused("a profile of locks is being taken")
+		return operations.Refused("a profile of locks is being taken")
 	}
 	defer watchingLocks.Unlock()
 	defer runtime.SetMutexProfileFraction(runtime.SetMutexProfileFraction(1))

@@ -6,6 +6,7 @@ import (
 	"runtime/pprof"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/backoff"
 )
 
@@ -30,11 +31,11 @@ func profile(ctx context.Context, _ any, a Profile) (Profiled, error) { return T
 // TakeProfile takes a CPU profile of the process.
 func TakeProfile(ctx context.Context, a Profile) (Profiled, error) {
 	if a.Seconds < 1 || a.Seconds > maxProfile {
-		return Profiled{}, Argument("seconds must be between 1 and %d", maxProfile)
+		return Profiled{}, operations.Argument("seconds must be between 1 and %d", maxProfile)
 	}
 	var out bytes.Buffer
 	if err := pprof.StartCPUProfile(&out); err != nil {
-		return Profiled{}, Refused("%v", err)
+		return Profiled{}, operations.Refused("%v", err)
 	}
 	_ = backoff.Sleep(ctx, time.Duration(a.Seconds)*time.Second)
 	pprof.StopCPUProfile()

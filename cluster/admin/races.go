@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -12,7 +13,7 @@ import (
 
 // Changer lets the server find out whether the node was drained, or the schema has changed, while an admin operation ran.
 type Changer interface {
-	Schemer
+	operations.Schemer
 	// Undrained returns a context that ends when a drain begins.
 	Undrained() context.Context
 	// Reachable reports whether other nodes can see this node through gossip. A node without peers counts as reachable even if gossip is
@@ -40,27 +41,27 @@ func whileAble[R any](ctx context.Context, node any, name string, needs traits, 
 		return call(ctx)
 	}
 	if n.Undrained().Err() != nil {
-		return none, Failed("Cannot run %s: the node was drained. Start it again first", name)
+		return none, operations.Failed("Cannot run %s: the node was drained. Start it again first", name)
 	}
 	if needs&reachable != 0 && !n.Reachable() {
-		return none, Failed("Cannot run %s: gossip is disabled on this node. Run nodetool enablegossip first", name)
+		return none, operations.Failed("Cannot run %s: gossip is disabled on this node. Run nodetool enablegossip first", name)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(n.Undrained(), cancel)()
 	result, err := call(ctx)
 	if err != nil && n.Undrained().Err() != nil {
-		err = Failed("The node was drained before %s had ended. Start it again first", name)
+		err = operations.Failed("The node was drained before %s had ended. Start it again first", name)
 	}
 	return result, err
 }
 
 // The interface "naming" is implemented by the argument types that hold table names.
-type naming interface{ names() Names }
+type naming interface{ Selected() operations.Names }
 
-func (n Names) names() Names { return n }
-
-func (a TableArguments) names() Names { return Names{a.Keyspace, []string{a.Table}} }
+func (a TableArguments) Selected() operations.Names {
+	return operations.Names{Keyspace: a.Keyspace, Tables: []string{a.Table}}
+}
 
 // pastDrops runs the callback "call", which carries out an admin operation on the tables that "arguments" names. The callback may fail
 // because one of these tables or their indexes was dropped or replaced meanwhile. In that case pastDrops runs the callback once more, so
@@ -77,7 +78,7 @@ func pastDrops[R any](node, arguments any, call func() (R, error)) (R, error) {
 		return r, nil
 	}
 	// If the tables did not exist before the call, the verb's own error already says so.
-	tables, _ := new(a.names()).find(before, Argument)
+	tables, _ := new(a.Selected()).Find(before, operations.Argument)
 	if len(tables) == 0 {
 		return r, err
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/backoff"
 )
 
@@ -41,8 +42,8 @@ type Peers interface {
 
 // These errors say why a request was not relayed.
 var (
-	ErrNodeDown    = Failed("the node is down")
-	ErrEarlierNode = Unsupported("the node runs an earlier version, which takes no relayed calls")
+	ErrNodeDown    = operations.Failed("the node is down")
+	ErrEarlierNode = operations.Unsupported("the node runs an earlier version, which takes no relayed calls")
 )
 
 // cutTarget splits a path that begins with RelayPath into the target's host id and the path on the target. For any other path the id is "".
@@ -59,7 +60,7 @@ func cutTarget(path string) (host, rest string) {
 // forward sends an admitted request to another node, and copies the answer back.
 func (s *Server) forward(w http.ResponseWriter, r *http.Request, host string, from origin) {
 	if s.opts.Peers == nil {
-		s.fail(w, Unsupported("this node relays no calls"))
+		s.fail(w, operations.Unsupported("this node relays no calls"))
 		return
 	}
 	described, err := json.Marshal(from)
@@ -90,8 +91,8 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request, host string, fr
 			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			if _, known := errors.AsType[*Error](err); !known {
-				err = Failed("the node has stopped answering: %v", err)
+			if _, known := errors.AsType[*operations.Error](err); !known {
+				err = operations.Failed("the node has stopped answering: %v", err)
 			}
 			s.fail(w, err)
 		},

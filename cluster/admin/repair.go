@@ -3,23 +3,24 @@ package admin
 import (
 	"context"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // Repairer has the methods behind the admin operations about repairs.
 type Repairer interface {
-	Schemer
+	operations.Schemer
 	// Repair starts a repair and returns its number. The repair continues even if nobody polls it.
-	Repair(o RepairOptions, tables []*schema.Table) (int, error)
+	Repair(o operations.RepairOptions, tables []*schema.Table) (int, error)
 	// RepairProgress waits until the given repair has written new output. The parameter "lines" is the number of output lines that the
 	// caller already has. The result holds the new lines, and says whether the repair has ended.
-	RepairProgress(ctx context.Context, id, lines int) (RepairProgress, error)
-	Repairs() []RepairSession
-	RepairSummary(tables []*schema.Table) ([]RepairSummary, error)
+	RepairProgress(ctx context.Context, id, lines int) (operations.RepairProgress, error)
+	Repairs() []operations.RepairSession
+	RepairSummary(tables []*schema.Table) ([]operations.RepairSummary, error)
 	// CancelRepair cancels the repair that the given session belongs to.
 	CancelRepair(session string) error
 	// RepairSchedule returns the node's scheduled repairs.
-	RepairSchedule(ctx context.Context) (RepairSchedule, error)
+	RepairSchedule(ctx context.Context) (operations.RepairSchedule, error)
 	// PauseRepairs pauses or resumes the scheduled repairs. The choice survives a restart.
 	PauseRepairs(on bool) error
 }
@@ -36,56 +37,6 @@ var (
 	ResumeAutoRepairVerb = command("resumeautorepair", 0, pauseRepairs(false)).offered("Resume the schedule of repairs of this node")
 )
 
-// RepairSchedule lists a node's automatic repairs.
-type RepairSchedule struct {
-	State string `json:"state"` // running, paused or off
-	// Parts are the ranges that this node is responsible for, most urgent first.
-	Parts []ScheduledRepair `json:"parts"`
-}
-
-// ScheduledRepair is one unit of the repair schedule: the tables of one keyspace in one token range.
-type ScheduledRepair struct {
-	Keyspace string `json:"keyspace"`
-	Start    string `json:"start_token"`
-	End      string `json:"end_token"`
-	Every    int64  `json:"every_seconds"`  // the repair interval
-	Last     int64  `json:"last,omitempty"` // start of the last successful repair, in Unix milliseconds
-	// Due is the deadline for the next successful repair.
-	Due     int64 `json:"due"`
-	Running bool  `json:"running,omitempty"`
-	// Failure is the error of the last attempt, if that attempt failed.
-	Failure string `json:"failure,omitempty"`
-	// Obstacle is the reason why the range could not be repaired now, if there is one.
-	Obstacle string `json:"obstacle,omitempty"`
-}
-
-// RepairOptions select the ranges and replicas of a repair.
-type RepairOptions struct {
-	Names
-	PrimaryRange bool `json:"primary_range,omitempty"`
-	// Start and End are the tokens that bound the range to repair. Either both are set, or neither is.
-	Start       string   `json:"start_token,omitempty"`
-	End         string   `json:"end_token,omitempty"`
-	DataCenters []string `json:"data_centers,omitempty"`
-	Hosts       []string `json:"hosts,omitempty"`
-	LocalDC     bool     `json:"local_dc,omitempty"`
-	// Parallelism is "" for all replicas at once, "sequential" or "dc_parallel".
-	Parallelism string `json:"parallelism,omitempty"`
-	JobThreads  int    `json:"job_threads,omitempty"` // 0 means one thread
-	Preview     bool   `json:"preview,omitempty"`
-	Force       bool   `json:"force,omitempty"`
-	// Full makes the repair compare all data. Validate makes it only check that the replicas agree on the data that are marked as
-	// repaired. If neither field is set, the repair is incremental and compares the unrepaired data.
-	Full     bool `json:"full,omitempty"`
-	Validate bool `json:"validate,omitempty"`
-	// Pull streams differences only to this node, and leaves the other replicas unchanged.
-	Pull bool `json:"pull,omitempty"`
-	// PaxosOnly finishes undecided conditional writes and compares nothing.
-	PaxosOnly bool `json:"paxos_only,omitempty"`
-	// IgnoreUnreplicated skips ranges that no other node has.
-	IgnoreUnreplicated bool `json:"ignore_unreplicated,omitempty"`
-}
-
 // RepairStarted names a repair that has begun.
 type RepairStarted struct {
 	ID int `json:"id"`
@@ -97,38 +48,9 @@ type RepairArguments struct {
 	Lines int `json:"lines"` // the number of lines that the caller already has
 }
 
-// RepairProgress is the new output of a repair.
-type RepairProgress struct {
-	Lines []RepairLine `json:"lines"`
-	Ended bool         `json:"ended"`
-	Error string       `json:"error,omitempty"`
-	// Done is the number of tables that are repaired so far, out of Total. A table that is partly repaired counts as a fraction.
-	Done  float64 `json:"done,omitempty"`
-	Total float64 `json:"total,omitempty"`
-}
-
-// RepairLine is one message of a repair.
-type RepairLine struct {
-	At   int64  `json:"at"` // milliseconds since 1970
-	Text string `json:"text"`
-}
-
-// RepairSession is a running repair of one keyspace.
-type RepairSession struct {
-	ID           string   `json:"id"`
-	State        string   `json:"state"`
-	LastActivity int64    `json:"last_activity"` // seconds ago
-	Coordinator  string   `json:"coordinator"`
-	Participants []string `json:"participants"`
-	// Done is the number of tables that the whole repair has finished so far, out of Total. A table that is partly repaired counts as a
-	// fraction.
-	Done  float64 `json:"done,omitempty"`
-	Total float64 `json:"total,omitempty"`
-}
-
 // RepairSessions is the answer to repairs.
 type RepairSessions struct {
-	Sessions []RepairSession `json:"sessions"`
+	Sessions []operations.RepairSession `json:"sessions"`
 }
 
 // CancelArguments are the arguments of cancelrepair.
@@ -136,8 +58,8 @@ type CancelArguments struct {
 	Session string `json:"session"`
 }
 
-func repair(_ context.Context, n Repairer, a RepairOptions) (RepairStarted, error) {
-	tables, err := a.find(n.Schema(), Refused)
+func repair(_ context.Context, n Repairer, a operations.RepairOptions) (RepairStarted, error) {
+	tables, err := a.Find(n.Schema(), operations.Refused)
 	if err != nil {
 		return RepairStarted{}, err
 	}
@@ -145,7 +67,7 @@ func repair(_ context.Context, n Repairer, a RepairOptions) (RepairStarted, erro
 	return RepairStarted{id}, err
 }
 
-func repairProgress(ctx context.Context, n Repairer, a RepairArguments) (RepairProgress, error) {
+func repairProgress(ctx context.Context, n Repairer, a RepairArguments) (operations.RepairProgress, error) {
 	return n.RepairProgress(ctx, a.ID, a.Lines)
 }
 
@@ -157,7 +79,7 @@ func cancelRepair(_ context.Context, n Repairer, a CancelArguments) error {
 	return n.CancelRepair(a.Session)
 }
 
-func repairSchedule(ctx context.Context, n Repairer, _ Nothing) (RepairSchedule, error) {
+func repairSchedule(ctx context.Context, n Repairer, _ Nothing) (operations.RepairSchedule, error) {
 	return n.RepairSchedule(ctx)
 }
 
@@ -165,28 +87,13 @@ func pauseRepairs(on bool) func(context.Context, Repairer, Nothing) error {
 	return func(_ context.Context, n Repairer, _ Nothing) error { return n.PauseRepairs(on) }
 }
 
-// RepairSummary says how far a table is repaired on this node.
-type RepairSummary struct {
-	Keyspace string `json:"keyspace"`
-	Table    string `json:"table"`
-	// Each token range of the table has a time at which it was last repaired. Oldest is the earliest of these times, and Newest is the
-	// latest. They are in Unix milliseconds, and 0 means never.
-	Oldest int64 `json:"min_repaired"`
-	Newest int64 `json:"max_repaired"`
-	// Sessions is the number of running incremental repairs. PendingSSTables and PendingBytes give the number and the size of the SSTables
-	// that these repairs may mark as repaired.
-	Sessions        int   `json:"pending_sessions"`
-	PendingSSTables int   `json:"pending_sstables"`
-	PendingBytes    int64 `json:"pending_bytes"`
-}
-
 // RepairSummaries is the answer to repairsummary.
 type RepairSummaries struct {
-	Tables []RepairSummary `json:"tables"`
+	Tables []operations.RepairSummary `json:"tables"`
 }
 
-func repairSummary(_ context.Context, n Repairer, a Names) (RepairSummaries, error) {
-	tables, err := a.find(n.Schema(), Refused)
+func repairSummary(_ context.Context, n Repairer, a operations.Names) (RepairSummaries, error) {
+	tables, err := a.Find(n.Schema(), operations.Refused)
 	if err != nil {
 		return RepairSummaries{}, err
 	}

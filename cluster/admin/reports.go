@@ -6,16 +6,17 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // Reporter has the methods behind the admin operations that describe the node and its tables.
 type Reporter interface {
-	Schemer
+	operations.Schemer
 	Info() (Info, error)
 	// TableStats returns the statistics of a table. It also accepts the index tables that IndexTables returns.
-	TableStats(t *schema.Table) (TableStats, error)
+	TableStats(t *schema.Table) (operations.TableStats, error)
 	// SnapshotSpace returns the space that each table's snapshots use, keyed by keyspace and table name. Callers copy the values into
 	// TableStats.SpaceSnapshots. The method reads all snapshots, so a report should call it only once.
 	SnapshotSpace() (map[[2]string]int64, error)
@@ -51,7 +52,7 @@ type StatsArguments struct {
 
 // AllTableStats is the answer to tablestats, sorted by keyspace and table.
 type AllTableStats struct {
-	Tables []TableStats `json:"tables"`
+	Tables []operations.TableStats `json:"tables"`
 }
 
 func tableStats(ctx context.Context, n Reporter, a StatsArguments) (AllTableStats, error) {
@@ -60,7 +61,7 @@ func tableStats(ctx context.Context, n Reporter, a StatsArguments) (AllTableStat
 	if err != nil {
 		return AllTableStats{}, err
 	}
-	all, err := (&Names{}).find(s, Argument)
+	all, err := (&operations.Names{}).Find(s, operations.Argument)
 	if err != nil {
 		return AllTableStats{}, err
 	}
@@ -68,7 +69,7 @@ func tableStats(ctx context.Context, n Reporter, a StatsArguments) (AllTableStat
 	if err != nil {
 		return AllTableStats{}, err
 	}
-	out := AllTableStats{Tables: []TableStats{}}
+	out := AllTableStats{Tables: []operations.TableStats{}}
 	for _, t := range all {
 		if !selected(t) {
 			continue
@@ -99,13 +100,13 @@ func (a *StatsArguments) named(s *schema.Snapshot) (map[*schema.Table]bool, erro
 		ks := s.Keyspaces.At(ksName)
 		switch {
 		case ks == nil:
-			return nil, Argument("Unknown keyspace: %s", ksName)
+			return nil, operations.Argument("Unknown keyspace: %s", ksName)
 		case !one:
-			for _, t := range stored(ks) {
+			for _, t := range operations.StoredTables(ks) {
 				out[t] = true
 			}
 		case ks.Tables.At(table) == nil:
-			return nil, Argument("Unknown tables: [%s] in keyspace: %s", table, ksName)
+			return nil, operations.Argument("Unknown tables: [%s] in keyspace: %s", table, ksName)
 		default:
 			out[ks.Tables.At(table)] = true
 		}
@@ -129,12 +130,12 @@ func tableHistograms(_ context.Context, n Reporter, a HistogramsArguments) (AllH
 	var tables []*schema.Table
 	if a.Keyspace == "" && a.Table == "" {
 		for _, name := range slices.Sorted(s.Keyspaces.Keys()) {
-			tables = append(tables, stored(s.Keyspaces.At(name))...)
+			tables = append(tables, operations.StoredTables(s.Keyspaces.At(name))...)
 		}
 	} else {
 		ks := s.Keyspaces.At(a.Keyspace)
 		if ks == nil || ks.Tables.At(a.Table) == nil {
-			return AllHistograms{}, Argument("Unknown table %s.%s", a.Keyspace, a.Table)
+			return AllHistograms{}, operations.Argument("Unknown table %s.%s", a.Keyspace, a.Table)
 		}
 		tables = append(tables, ks.Tables.At(a.Table))
 	}
@@ -154,102 +155,34 @@ var ErrDropped = errors.New("the table was dropped")
 
 // Info is the answer to nodetool info.
 type Info struct {
-	ID               string   `json:"id"`
-	GossipActive     bool     `json:"gossip_active"`
-	NativeActive     bool     `json:"native_transport_active"`
-	Load             int64    `json:"load"`              // bytes on disk
-	UncompressedLoad int64    `json:"uncompressed_load"` // bytes
-	Generation       int64    `json:"generation_no"`     // the node's start time, in seconds since 1970
-	Uptime           int64    `json:"uptime"`            // seconds
-	HeapUsed         int64    `json:"heap_memory_used"`  // bytes
-	HeapMax          int64    `json:"heap_memory_max"`   // bytes
-	OffHeap          int64    `json:"off_heap_memory_used"`
-	DataCenter       string   `json:"data_center"`
-	Rack             string   `json:"rack"`
-	Exceptions       int64    `json:"exceptions"`
-	KeyCache         Cache    `json:"key_cache"`
-	RowCache         Cache    `json:"row_cache"`
-	CounterCache     Cache    `json:"counter_cache"`
-	ChunkCache       Cache    `json:"chunk_cache"` // pages of tables on disk
-	PercentRepaired  float64  `json:"percent_repaired"`
-	Tokens           []string `json:"tokens"`
+	ID               string           `json:"id"`
+	GossipActive     bool             `json:"gossip_active"`
+	NativeActive     bool             `json:"native_transport_active"`
+	Load             int64            `json:"load"`              // bytes on disk
+	UncompressedLoad int64            `json:"uncompressed_load"` // bytes
+	Generation       int64            `json:"generation_no"`     // the node's start time, in seconds since 1970
+	Uptime           int64            `json:"uptime"`            // seconds
+	HeapUsed         int64            `json:"heap_memory_used"`  // bytes
+	HeapMax          int64            `json:"heap_memory_max"`   // bytes
+	OffHeap          int64            `json:"off_heap_memory_used"`
+	DataCenter       string           `json:"data_center"`
+	Rack             string           `json:"rack"`
+	Exceptions       int64            `json:"exceptions"`
+	KeyCache         operations.Cache `json:"key_cache"`
+	RowCache         operations.Cache `json:"row_cache"`
+	CounterCache     operations.Cache `json:"counter_cache"`
+	ChunkCache       operations.Cache `json:"chunk_cache"` // pages of tables on disk
+	PercentRepaired  float64          `json:"percent_repaired"`
+	Tokens           []string         `json:"tokens"`
 }
-
-// Cache describes a cache. Sizes are in bytes.
-type Cache struct {
-	Entries    int64 `json:"entries"`
-	Size       int64 `json:"size"`
-	Capacity   int64 `json:"capacity"`
-	Hits       int64 `json:"hits"`
-	Requests   int64 `json:"requests"`
-	SavePeriod int   `json:"save_period"` // seconds
-}
-
-// TableStats is one table in the answer to tablestats. Sizes are in bytes. Latencies are in milliseconds, or -1 if
-// unknown.
-type TableStats struct {
-	Keyspace string `json:"keyspace"`
-	Table    string `json:"table"`
-	// Index is true for the table of an index, whose name is then table.index.
-	Index               bool    `json:"index,omitempty"`
-	SSTables            int64   `json:"sstable_count"`
-	OldSSTables         int64   `json:"old_sstable_count"`
-	MaxSSTable          int64   `json:"max_sstable_size"`
-	SSTablesPerLevel    []int64 `json:"sstables_in_each_level,omitempty"`
-	SpaceLive           int64   `json:"space_used_live"`
-	SpaceTotal          int64   `json:"space_used_total"`
-	SpaceSnapshots      int64   `json:"space_used_by_snapshots_total"`
-	OffHeap             int64   `json:"off_heap_memory_used_total"`
-	CompressionRatio    float64 `json:"sstable_compression_ratio"` // -1 if there is no ratio
-	Partitions          int64   `json:"number_of_partitions_estimate"`
-	MemtableCells       int64   `json:"memtable_cell_count"`
-	MemtableSize        int64   `json:"memtable_data_size"`
-	MemtableOffHeap     int64   `json:"memtable_off_heap_memory_used"`
-	MemtableSwitches    int64   `json:"memtable_switch_count"`
-	SpeculativeRetries  int64   `json:"speculative_retries"`
-	Reads               int64   `json:"local_read_count"`
-	ReadLatency         float64 `json:"local_read_latency_ms"`
-	Writes              int64   `json:"local_write_count"`
-	WriteLatency        float64 `json:"local_write_latency_ms"`
-	PendingFlushes      int64   `json:"pending_flushes"`
-	PercentRepaired     float64 `json:"percent_repaired"`
-	BytesRepaired       int64   `json:"bytes_repaired"`
-	BytesUnrepaired     int64   `json:"bytes_unrepaired"`
-	BytesPendingRepair  int64   `json:"bytes_pending_repair"`
-	FilterFalse         int64   `json:"bloom_filter_false_positives"`
-	FilterFalseRatio    float64 `json:"bloom_filter_false_ratio"`
-	FilterSpace         int64   `json:"bloom_filter_space_used"`
-	FilterOffHeap       int64   `json:"bloom_filter_off_heap_memory_used"`
-	SummaryOffHeap      int64   `json:"index_summary_off_heap_memory_used"`
-	CompressionOffHeap  int64   `json:"compression_metadata_off_heap_memory_used"`
-	PartitionMin        int64   `json:"compacted_partition_minimum_bytes"`
-	PartitionMax        int64   `json:"compacted_partition_maximum_bytes"`
-	PartitionMean       int64   `json:"compacted_partition_mean_bytes"`
-	DroppableTombstones float64 `json:"droppable_tombstone_ratio"`
-	// LiveMean and LiveMax are the mean and the maximum number of live rows per read, over the last few minutes. LiveMean is -1 if there
-	// were no reads.
-	LiveMean float64 `json:"average_live_cells_per_slice_last_five_minutes"`
-	LiveMax  int64   `json:"maximum_live_cells_per_slice_last_five_minutes"`
-	// TombstoneMean and TombstoneMax are the mean and the maximum number of tombstones per read, over the last few minutes. TombstoneMean
-	// is -1 if there were no reads.
-	TombstoneMean float64 `json:"average_tombstones_per_slice_last_five_minutes"`
-	TombstoneMax  int64   `json:"maximum_tombstones_per_slice_last_five_minutes"`
-
-	// nodetool fills in these fields from the answer of LargestPartitionsVerb.
-	Largest   TablePartitions `json:"-"`
-	LargestAt int64           `json:"-"`
-}
-
-// Percentiles holds the percentiles 50, 75, 95, 98 and 99 of a distribution, followed by its minimum and its maximum.
-type Percentiles [7]float64
 
 // TableHistograms is one table in the answer to tablehistograms. Latencies are in microseconds. Nil means unknown.
 type TableHistograms struct {
-	Keyspace      string       `json:"keyspace"`
-	Table         string       `json:"table"`
-	ReadLatency   *Percentiles `json:"read_latency"`
-	WriteLatency  *Percentiles `json:"write_latency"`
-	SSTables      *Percentiles `json:"sstables"`
-	PartitionSize *Percentiles `json:"partition_size"`
-	CellCount     *Percentiles `json:"cell_count"`
+	Keyspace      string                  `json:"keyspace"`
+	Table         string                  `json:"table"`
+	ReadLatency   *operations.Percentiles `json:"read_latency"`
+	WriteLatency  *operations.Percentiles `json:"write_latency"`
+	SSTables      *operations.Percentiles `json:"sstables"`
+	PartitionSize *operations.Percentiles `json:"partition_size"`
+	CellCount     *operations.Percentiles `json:"cell_count"`
 }

@@ -1,20 +1,16 @@
 package admin
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"strings"
-	"time"
 
-	"github.com/dustin/go-humanize/english"
-
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // Ringer has the methods behind the admin operations about the cluster.
 type Ringer interface {
-	Schemer
+	operations.Schemer
 	// Status describes the nodes. The ownership figures refer to the given keyspace, or to all keyspaces if the name is empty.
 	Status(keyspace string) (Status, error)
 	// Tokens returns all tokens with their owners, in ring order.
@@ -23,13 +19,13 @@ type Ringer interface {
 	Ranges(keyspace string) ([]RingRange, error)
 	DescribeCluster() Cluster
 	// Gossip returns the gossip state of each node, ordered by address.
-	Gossip() []GossipEndpoint
+	Gossip() []operations.GossipEndpoint
 	// Phi returns the failure detector's suspicion level for each node, ordered by address.
-	Phi() []Phi
+	Phi() []operations.Phi
 	// Replicas returns the replicas of a partition key given as text.
 	Replicas(t *schema.Table, key string) ([]Endpoint, error)
 	// KeyFiles returns the SSTables that hold the given partition key. The key is in hexadecimal if "hex" is true, and is text otherwise.
-	KeyFiles(t *schema.Table, key string, hex bool) ([]KeyFile, error)
+	KeyFiles(t *schema.Table, key string, hex bool) ([]operations.KeyFile, error)
 }
 
 // These are the admin operations (verbs) that call the methods of the interface Ringer.
@@ -51,9 +47,9 @@ type Status struct {
 	Effective bool   `json:"ownership_effective"`
 	Note      string `json:"note,omitempty"`
 	// Owed lists the rows that nodes keep because their owners may lack them.
-	Owed []Debt `json:"owed,omitempty"`
+	Owed []operations.Debt `json:"owed,omitempty"`
 	// Changes describes the running moves.
-	Changes []RingChange `json:"changes,omitempty"`
+	Changes []operations.RingChange `json:"changes,omitempty"`
 	// Waits holds a message for each node that the cluster is waiting for. Each message names the command that ends the wait.
 	Waits []string `json:"waits,omitempty"`
 	// Clocks holds warnings if this node's clock is wrong, or if a peer's clock is more than a second off.
@@ -61,33 +57,6 @@ type Status struct {
 	// Namesakes holds a warning for each seed or caller that belongs to another cluster of the same name.
 	Namesakes []string `json:"namesakes,omitempty"`
 }
-
-// RingChange is the progress of a move, and of the joins that wait for it.
-type RingChange struct {
-	// Operation is the name that nodetool netstats gives to the move. Keyspace is set if the move changes that keyspace's replication.
-	Operation string `json:"operation"`
-	Keyspace  string `json:"keyspace,omitempty"`
-	// Nodes counts the nodes that move together, and Queued the nodes that will join afterwards.
-	Nodes  int `json:"nodes"`
-	Queued int `json:"queued"`
-	// Done is a fraction of the whole change. It is an estimate, and so is SecondsLeft, which is 0 while it is unknown.
-	Done        float64 `json:"done"`
-	SecondsLeft int64   `json:"seconds_left"`
-}
-
-func (c RingChange) String() string {
-	text := c.Operation + " of " + cmp.Or(c.Keyspace, english.Plural(c.Nodes, "node", ""))
-	if c.Queued > 0 {
-		text += fmt.Sprintf(", and then of %d more,", c.Queued)
-	}
-	if text += fmt.Sprintf(" is %d%% done.", int(100*c.Done)); c.SecondsLeft > 0 {
-		text += fmt.Sprintf(" About %v are left.", time.Duration(c.SecondsLeft)*time.Second)
-	}
-	return text
-}
-
-// UnknownLoad is the load of a node that has not reported one.
-const UnknownLoad = -1
 
 // Member is a node of the cluster.
 type Member struct {
@@ -111,7 +80,7 @@ type KeyspaceArguments struct {
 
 func status(_ context.Context, n Ringer, a KeyspaceArguments) (Status, error) {
 	if a.Keyspace != "" && n.Schema().Keyspaces.At(a.Keyspace) == nil {
-		return Status{}, Argument("The keyspace %s, does not exist", a.Keyspace)
+		return Status{}, operations.Argument("The keyspace %s, does not exist", a.Keyspace)
 	}
 	return n.Status(a.Keyspace)
 }
@@ -162,7 +131,7 @@ type Endpoint struct {
 func describeRing(_ context.Context, n Ringer, a KeyspaceArguments) (RingDescription, error) {
 	d := RingDescription{SchemaVersion: n.Schema().Version.String()}
 	if n.Schema().Keyspaces.At(a.Keyspace) == nil {
-		return RingDescription{}, Failed("No such keyspace: %s", a.Keyspace)
+		return RingDescription{}, operations.Failed("No such keyspace: %s", a.Keyspace)
 	}
 	var err error
 	d.Ranges, err = n.Ranges(a.Keyspace)
@@ -191,23 +160,7 @@ type Replication struct {
 
 // GossipInfo is the answer to gossipinfo.
 type GossipInfo struct {
-	Endpoints []GossipEndpoint `json:"endpoints"`
-}
-
-// GossipEndpoint is the gossip state that this node has for one node of the cluster.
-type GossipEndpoint struct {
-	Address    string        `json:"address"`
-	Port       int           `json:"port"`
-	Generation int32         `json:"generation"`
-	Heartbeat  int32         `json:"heartbeat"`
-	States     []GossipState `json:"states"`
-}
-
-// GossipState is one value that a node publishes about itself through gossip. Name is the value's name in Cassandra's ApplicationState.
-type GossipState struct {
-	Name    string `json:"name"`
-	Version int32  `json:"version"`
-	Value   string `json:"value"`
+	Endpoints []operations.GossipEndpoint `json:"endpoints"`
 }
 
 func gossipInfo(_ context.Context, n Ringer, _ Nothing) (GossipInfo, error) {
@@ -216,14 +169,7 @@ func gossipInfo(_ context.Context, n Ringer, _ Nothing) (GossipInfo, error) {
 
 // FailureDetector is the answer to failuredetector.
 type FailureDetector struct {
-	Endpoints []Phi `json:"endpoints"`
-}
-
-// Phi is the failure detector's suspicion level for a node.
-type Phi struct {
-	Address string  `json:"address"`
-	Port    int     `json:"port"`
-	Phi     float64 `json:"phi"`
+	Endpoints []operations.Phi `json:"endpoints"`
 }
 
 func failureDetector(_ context.Context, n Ringer, _ Nothing) (FailureDetector, error) {
@@ -245,11 +191,11 @@ type Endpoints struct {
 func getEndpoints(_ context.Context, n Ringer, a KeyArguments) (Endpoints, error) {
 	ks := n.Schema().Keyspaces.At(a.Keyspace)
 	if ks == nil {
-		return Endpoints{}, Argument("Unknown keyspace '%s'", a.Keyspace)
+		return Endpoints{}, operations.Argument("Unknown keyspace '%s'", a.Keyspace)
 	}
 	t := ks.Tables.At(a.Table)
 	if t == nil {
-		return Endpoints{}, Argument("Unknown table '%s' in keyspace '%s'", a.Table, a.Keyspace)
+		return Endpoints{}, operations.Argument("Unknown table '%s' in keyspace '%s'", a.Table, a.Keyspace)
 	}
 	list, err := n.Replicas(t, a.Key)
 	return Endpoints{list}, err
@@ -257,20 +203,14 @@ func getEndpoints(_ context.Context, n Ringer, a KeyArguments) (Endpoints, error
 
 // KeyFiles is the answer to getsstables.
 type KeyFiles struct {
-	Files   []KeyFile `json:"sstables"`
-	Leveled bool      `json:"leveled"`
-}
-
-// KeyFile is an SSTable that holds a partition.
-type KeyFile struct {
-	Name  string `json:"name"`
-	Level int    `json:"level"`
+	Files   []operations.KeyFile `json:"sstables"`
+	Leveled bool                 `json:"leveled"`
 }
 
 func getSSTables(_ context.Context, n Ringer, a KeyArguments) (KeyFiles, error) {
 	ks := n.Schema().Keyspaces.At(a.Keyspace)
 	if ks == nil || ks.Tables.At(a.Table) == nil {
-		return KeyFiles{}, Refused("ColumnFamilyStore for %s/%s not found.", a.Keyspace, a.Table)
+		return KeyFiles{}, operations.Refused("ColumnFamilyStore for %s/%s not found.", a.Keyspace, a.Table)
 	}
 	t := ks.Tables.At(a.Table)
 	list, err := n.KeyFiles(t, a.Key, a.Hex)

@@ -3,6 +3,8 @@ package admin
 import (
 	"encoding/json"
 	"net/http"
+
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // routes holds the handlers for requests that are not verbs, by method and path. A handler may return an error only if it has not written
@@ -38,14 +40,14 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) bool {
 // queryArguments decodes the JSON object in the query parameter "arguments".
 func queryArguments[A any](r *http.Request) (a A, err error) {
 	if err := json.Unmarshal([]byte(r.URL.Query().Get("arguments")), &a); err != nil {
-		return a, Argument("arguments: %v", err)
+		return a, operations.Argument("arguments: %v", err)
 	}
 	return a, nil
 }
 
 func monitor(s *Server, w http.ResponseWriter, r *http.Request) error {
 	if s.opts.Monitor == nil {
-		return Unsupported("this node has no metrics")
+		return operations.Unsupported("this node has no metrics")
 	}
 	s.opts.Monitor.ServeHTTP(w, r)
 	return nil

@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // Sampler is the interface through which nodetool profileload uses a node.
 type Sampler interface {
-	Schemer
+	operations.Schemer
 	Sample(ctx context.Context, s Sampling) (Samples, error)
 	// ScheduleSampling repeats the sampling at the interval s.Interval, and logs each result.
 	ScheduleSampling(s Sampling) error
@@ -69,22 +71,22 @@ const (
 func profileLoad(ctx context.Context, n Sampler, a Sampling) (Samples, error) {
 	switch {
 	case a.Top < 1:
-		return Samples{}, Argument("TopK count (-k) option must have positive value")
+		return Samples{}, operations.Argument("TopK count (-k) option must have positive value")
 	case a.Top >= a.Capacity:
-		return Samples{}, Argument("TopK count (-k) option must be smaller then the summary capacity (-s)")
+		return Samples{}, operations.Argument("TopK count (-k) option must be smaller then the summary capacity (-s)")
 	case a.Capacity > maxSampleCapacity:
-		return Samples{}, Argument("Capacity (-s) cannot exceed %d.", maxSampleCapacity)
+		return Samples{}, operations.Argument("Capacity (-s) cannot exceed %d.", maxSampleCapacity)
 	case a.Duration < 1 || max(a.Duration, a.Interval) > maxSampleTime.Milliseconds():
-		return Samples{}, Argument("duration and interval must be between 1 ms and a day")
+		return Samples{}, operations.Argument("duration and interval must be between 1 ms and a day")
 	case a.Interval != 0 && a.Interval < a.Duration:
-		return Samples{}, Argument("the interval (%d ms) is shorter than the duration (%d ms)", a.Interval, a.Duration)
+		return Samples{}, operations.Argument("the interval (%d ms) is shorter than the duration (%d ms)", a.Interval, a.Duration)
 	}
 	for i, name := range a.Samplers {
 		if a.Samplers[i] = strings.ToUpper(name); !slices.Contains(Samplers, a.Samplers[i]) {
-			return Samples{}, Argument("'%s' sampler is not available from: [%s]", name, strings.Join(Samplers, ", "))
+			return Samples{}, operations.Argument("'%s' sampler is not available from: [%s]", name, strings.Join(Samplers, ", "))
 		}
 	}
-	if _, err := (&Names{a.Keyspace, strings.Fields(a.Table)}).find(n.Schema(), Argument); err != nil {
+	if _, err := (&operations.Names{Keyspace: a.Keyspace, Tables: strings.Fields(a.Table)}).Find(n.Schema(), operations.Argument); err != nil {
 		return Samples{}, err
 	}
 	if a.Interval != 0 {

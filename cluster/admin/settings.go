@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/tuning"
 )
 
@@ -49,13 +50,13 @@ func setSetting(_ context.Context, n Tuner, a Setting) error {
 	case s == nil:
 		return notSettable(a.Name)
 	case a.Text != nil && s.Unit() == "":
-		return Argument("%s needs a number", a.Name)
+		return operations.Argument("%s needs a number", a.Name)
 	case a.Text != nil:
 		return setWithUnit(n, s, *a.Text)
 	case a.Value < s.Least:
-		return Argument("%s cannot be less than %d", a.Name, s.Least)
+		return operations.Argument("%s cannot be less than %d", a.Name, s.Least)
 	case a.Value > s.Most:
-		return Refused("%s cannot be more than %d%s", a.Name, s.Most, s.Unit())
+		return operations.Refused("%s cannot be more than %d%s", a.Name, s.Most, s.Unit())
 	}
 	return setNumber(n, s, a.Value)
 }
@@ -64,11 +65,11 @@ func setSetting(_ context.Context, n Tuner, a Setting) error {
 func setWithUnit(n Tuner, s *tuning.Setting, text string) error {
 	switch value, err := s.Parse(text); {
 	case err != nil:
-		return Argument("%s: %v", s.Name, err)
+		return operations.Argument("%s: %v", s.Name, err)
 	case value < s.Value(max(s.Least, 0)):
-		return Argument("%s cannot be less than %d%s", s.Name, s.Least, s.Unit())
+		return operations.Argument("%s cannot be less than %d%s", s.Name, s.Least, s.Unit())
 	case value > s.Value(s.Most):
-		return Refused("%s cannot be more than %d%s", s.Name, s.Most, s.Unit())
+		return operations.Refused("%s cannot be more than %d%s", s.Name, s.Most, s.Unit())
 	default:
 		return n.Tuning().Set(s, value)
 	}
@@ -92,12 +93,12 @@ var blockVerbs = map[string]string{
 // notSettable returns the error for a name that setsetting does not take. It names another way to change the setting, if there is one.
 func notSettable(name string) error {
 	if block, _, _ := strings.Cut(name, "."); blockVerbs[block] != "" {
-		return Argument("%s is a block of options: change it with nodetool %s", block, blockVerbs[block])
+		return operations.Argument("%s is a block of options: change it with nodetool %s", block, blockVerbs[block])
 	}
 	for _, s := range tuning.All {
 		if name != "" && name == s.Old {
-			return Argument("%s is an old name: use %s, in %s", name, s.Name, s.Unit())
+			return operations.Argument("%s is an old name: use %s, in %s", name, s.Name, s.Unit())
 		}
 	}
-	return Argument("%s cannot be changed while the node runs", name)
+	return operations.Argument("%s cannot be changed while the node runs", name)
 }

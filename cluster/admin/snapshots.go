@@ -7,18 +7,19 @@ import (
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // Snapshotter has the methods behind the admin operations about snapshots.
 type Snapshotter interface {
-	Schemer
+	operations.Schemer
 	// Snapshot takes a snapshot of the given tables, and names it with the tag. The snapshot expires after ttl, or never if ttl is 0.
 	Snapshot(ctx context.Context, tag string, skipFlush bool, ttl time.Duration, tables []*schema.Table) error
 	// ListSnapshots lists all snapshots, including the snapshots of dropped tables.
-	ListSnapshots() ([]Snapshot, error)
+	ListSnapshots() ([]operations.Snapshot, error)
 	// ClearSnapshots removes the snapshots for which f is true, except snapshots that a backup is copying.
-	ClearSnapshots(f func(*Snapshot) bool) error
+	ClearSnapshots(f func(*operations.Snapshot) bool) error
 }
 
 // These are the admin operations (verbs) that call the methods of the interface Snapshotter.
@@ -27,24 +28,6 @@ var (
 	ListSnapshotsVerb = query("listsnapshots", harmless, listSnapshots)
 	ClearSnapshotVerb = warningCommand("clearsnapshot", detached, clearSnapshot)
 )
-
-// Snapshot describes the snapshot of one table under one tag. Sizes are in bytes, and times are in milliseconds since 1970.
-type Snapshot struct {
-	Tag      string `json:"snapshot"`
-	Keyspace string `json:"keyspace"`
-	Table    string `json:"table"`
-	// True is the snapshot's true size, which is the space that deleting the snapshot would free.
-	True int64 `json:"true_size"`
-	// Tables is the part of the snapshot's true size that SSTables take up, in bytes.
-	Tables  int64 `json:"true_tables_size"`
-	Size    int64 `json:"size_on_disk"`
-	Created int64 `json:"creation_time"`
-	Expires int64 `json:"expiration_time"` // 0: never
-	// Held says that a backup is copying the snapshot, so that it cannot be cleared.
-	Held bool `json:"held,omitempty"`
-	// AwaitsRepair is always false, because no snapshot has to wait for a repair any more. Scripts may still read the key.
-	AwaitsRepair bool `json:"awaits_repair"`
-}
 
 // SnapshotArguments are the arguments of nodetool snapshot. The field Keyspaces selects whole keyspaces, and the field Table narrows a
 // single keyspace to one table. Alternatively, the field List names tables as keyspace.table. If none of these fields is set, the snapshot
@@ -61,13 +44,13 @@ type SnapshotArguments struct {
 
 func snapshot(ctx context.Context, n Snapshotter, a SnapshotArguments) error {
 	if a.Tag == "" {
-		return Refused("You must supply a snapshot name.")
+		return operations.Refused("You must supply a snapshot name.")
 	}
 	if strings.Contains(a.Tag, "/") {
-		return Refused("Snapshot name cannot contain /")
+		return operations.Refused("Snapshot name cannot contain /")
 	}
 	if a.Tag == "." || a.Tag == ".." || strings.ContainsFunc(a.Tag, unfit) || len(a.Tag) > maxTag {
-		return Refused("Snapshot name %q cannot be the name of a folder", a.Tag)
+		return operations.Refused("Snapshot name %q cannot be the name of a folder", a.Tag)
 	}
 	tables, err := a.tables(n.Schema())
 	if err != nil {
@@ -86,24 +69,24 @@ func unfit(r rune) bool { return r < ' ' || r == '\\' || r == 0x7f }
 func (a *SnapshotArguments) tables(s *schema.Snapshot) ([]*schema.Table, error) {
 	switch {
 	case len(a.List) > 0 && len(a.Keyspaces) > 0:
-		return nil, Refused("When specifying the Keyspace table list (using -kt,--kt-list,-kc,--kc.list), you must not also specify keyspaces to snapshot")
+		return nil, operations.Refused("When specifying the Keyspace table list (using -kt,--kt-list,-kc,--kc.list), you must not also specify keyspaces to snapshot")
 	case a.Table != "" && len(a.Keyspaces) != 1:
-		return nil, Refused("When specifying the table for a snapshot, you must specify one and only one keyspace")
+		return nil, operations.Refused("When specifying the table for a snapshot, you must specify one and only one keyspace")
 	case len(a.List) > 0:
 		return listed(s, a.List)
 	case len(a.Keyspaces) == 0:
-		return (&Names{}).find(s, Argument)
+		return (&operations.Names{}).Find(s, operations.Argument)
 	}
 	var out []*schema.Table
 	for _, name := range a.Keyspaces {
 		ks := s.Keyspaces.At(name)
 		switch {
 		case ks == nil:
-			return nil, Argument("Keyspace %s does not exist", name)
+			return nil, operations.Argument("Keyspace %s does not exist", name)
 		case a.Table == "":
-			out = append(out, stored(ks)...)
+			out = append(out, operations.StoredTables(ks)...)
 		case ks.Tables.At(a.Table) == nil:
-			return nil, Argument(unknownTable, name, a.Table)
+			return nil, operations.Argument(operations.UnknownTable, name, a.Table)
 		default:
 			out = append(out, ks.Tables.At(a.Table))
 		}
@@ -117,9 +100,9 @@ func listed(s *schema.Snapshot, names []string) ([]*schema.Table, error) {
 	for _, name := range names {
 		ks, table, ok := strings.Cut(name, ".")
 		if !ok {
-			return nil, Argument("%q is not a keyspace.table", name)
+			return nil, operations.Argument("%q is not a keyspace.table", name)
 		}
-		t, err := (&Names{Keyspace: ks, Tables: []string{table}}).find(s, Argument)
+		t, err := (&operations.Names{Keyspace: ks, Tables: []string{table}}).Find(s, operations.Argument)
 		if err != nil {
 			return nil, err
 		}
@@ -130,7 +113,7 @@ func listed(s *schema.Snapshot, names []string) ([]*schema.Table, error) {
 
 // Snapshots is the answer to listsnapshots.
 type Snapshots struct {
-	Snapshots []Snapshot `json:"snapshots"`
+	Snapshots []operations.Snapshot `json:"snapshots"`
 }
 
 func listSnapshots(_ context.Context, n Snapshotter, _ Nothing) (Snapshots, error) {
@@ -151,12 +134,12 @@ type ClearArguments struct {
 func clearSnapshot(_ context.Context, n Snapshotter, a ClearArguments) (warning string, err error) {
 	switch {
 	case a.Tag == "" && !a.All:
-		return "", Argument("Specify snapshot name or --all")
+		return "", operations.Argument("Specify snapshot name or --all")
 	case a.Tag != "" && a.All:
-		return "", Argument("Specify only one of snapshot name or --all")
+		return "", operations.Argument("Specify only one of snapshot name or --all")
 	}
 	held := map[string]bool{}
-	err = n.ClearSnapshots(func(s *Snapshot) bool {
+	err = n.ClearSnapshots(func(s *operations.Snapshot) bool {
 		picked := (a.All || s.Tag == a.Tag) && (len(a.Keyspaces) == 0 || slices.Contains(a.Keyspaces, s.Keyspace)) &&
 			(a.OlderThan == 0 || s.Created < a.OlderThan)
 		if picked && s.Held {
@@ -169,7 +152,7 @@ func clearSnapshot(_ context.Context, n Snapshotter, a ClearArguments) (warning 
 	}
 	warning = "Snapshot " + strings.Join(slices.Sorted(maps.Keys(held)), ", ") + " is being copied by helenus backup. It can be cleared a minute after that has stopped"
 	if !a.All {
-		return "", Refused("%s", warning)
+		return "", operations.Refused("%s", warning)
 	}
 	return warning, nil
 }

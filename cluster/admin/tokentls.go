@@ -11,6 +11,7 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/certs"
 )
 
@@ -25,7 +26,7 @@ const UpgradeTokenTLS = "Helenus-Token-TLS/1.3"
 const proofHeader = "Helenus-Token-Proof"
 
 // ErrOtherToken is returned by CheckToken if the endpoint has not proved to know the token.
-var ErrOtherToken error = &Error{KindDenied, "the admin endpoint requires its token: the given password is not that token, and was not sent"}
+var ErrOtherToken error = &operations.Error{Kind: operations.KindDenied, Message: "the admin endpoint requires its token: the given password is not that token, and was not sent"}
 
 // RandomCertificates returns a new certificate for an endpoint that has a token.
 func RandomCertificates() (*certs.Store, error) {

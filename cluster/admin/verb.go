@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"reflect"
+
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // Each verb is declared once, together with its name, its argument type and its answer type. The declaration is in the file for the verb's
@@ -70,7 +72,7 @@ func query[N, A, R any](name string, t traits, f func(context.Context, N, A) (R,
 			if n, ok := partOf[N](node); ok {
 				return pastDrops(node, a, func() (R, error) { return f(ctx, n, a) })
 			}
-			return r, Unsupported("this node is no %v", reflect.TypeFor[N]())
+			return r, operations.Unsupported("this node is no %v", reflect.TypeFor[N]())
 		})
 	}
 	return v
@@ -119,10 +121,10 @@ func (v Verb[A, R]) By(f func(context.Context, A) (R, error)) Handler {
 			d := json.NewDecoder(bytes.NewReader(body))
 			d.DisallowUnknownFields()
 			if err := d.Decode(&a); err != nil {
-				return nil, Argument("arguments: %v", err)
+				return nil, operations.Argument("arguments: %v", err)
 			}
 			if d.More() {
-				return nil, Argument("arguments: more than one object")
+				return nil, operations.Argument("arguments: more than one object")
 			}
 		}
 		return f(ctx, a)

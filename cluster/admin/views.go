@@ -4,28 +4,19 @@ import (
 	"context"
 	"slices"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // ViewChecker has the method behind the admin operation that compares materialized views with their tables.
 type ViewChecker interface {
-	Schemer
+	operations.Schemer
 	// CheckView compares a view with its table on all nodes, and rebuilds it if it differs.
-	CheckView(ctx context.Context, view *schema.Table) (ViewOutcome, error)
+	CheckView(ctx context.Context, view *schema.Table) (operations.ViewOutcome, error)
 }
 
 // CheckViewsVerb calls the method of the interface ViewChecker for the named views, and for the views of the named tables.
 var CheckViewsVerb = query("checkviews", logged|detached|undrained, checkViews)
-
-// ViewOutcome is how the check of a view has ended.
-type ViewOutcome string
-
-// These are the outcomes of a check.
-const (
-	ViewAgrees       ViewOutcome = "agrees"
-	ViewRebuilt      ViewOutcome = "rebuilt"
-	ViewDiffersAgain ViewOutcome = "differs again"
-)
 
 // CheckedViews is the answer to checkviews.
 type CheckedViews struct {
@@ -34,13 +25,13 @@ type CheckedViews struct {
 
 // CheckedView describes the check of one view. It has either an outcome or an error.
 type CheckedView struct {
-	View    string      `json:"view"`
-	Outcome ViewOutcome `json:"outcome,omitempty"`
-	Error   string      `json:"error,omitempty"`
+	View    string                 `json:"view"`
+	Outcome operations.ViewOutcome `json:"outcome,omitempty"`
+	Error   string                 `json:"error,omitempty"`
 }
 
-func checkViews(ctx context.Context, n ViewChecker, a Names) (CheckedViews, error) {
-	tables, err := a.find(n.Schema(), Argument)
+func checkViews(ctx context.Context, n ViewChecker, a operations.Names) (CheckedViews, error) {
+	tables, err := a.Find(n.Schema(), operations.Argument)
 	var views []*schema.Table
 	for _, t := range tables {
 		for _, view := range append([]*schema.Table{t}, t.Views...) {
@@ -60,17 +51,4 @@ func checkViews(ctx context.Context, n ViewChecker, a Names) (CheckedViews, erro
 		checked = append(checked, c)
 	}
 	return CheckedViews{checked}, err
-}
-
-// ViewState is what a node knows about the checks of a view.
-type ViewState struct {
-	Keyspace string `json:"keyspace"`
-	Name     string `json:"name"`
-	// Agreed is when the view last agreed with its table, in Unix milliseconds, or 0.
-	Agreed int64 `json:"agreed,omitempty"`
-	// Differs says that a check has found a difference since then. Late says that a check has been due for over a day.
-	Differs bool `json:"differs,omitempty"`
-	Late    bool `json:"late,omitempty"`
-	// Failure says why the node's last attempt at a check has failed, or is empty.
-	Failure string `json:"failure,omitempty"`
 }

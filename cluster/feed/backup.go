@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -16,8 +16,8 @@ import (
 const columnsOf = "columns of "
 
 // Save returns the definition of a feed for a backup.
-func Save(s *metadata.State, f *metadata.Feed) admin.SavedFeed {
-	saved := admin.SavedFeed{
+func Save(s *metadata.State, f *metadata.Feed) operations.SavedFeed {
+	saved := operations.SavedFeed{
 		Name: f.Name, Sink: f.Sink, Tables: tablesOf(s, f),
 		Options: map[string]string{"datacenter": f.Home, "envelope": f.Envelope, "initial_scan": strconv.FormatBool(f.InitialScan), "max_lag": maxLagText(f)},
 	}
@@ -36,7 +36,7 @@ func Save(s *metadata.State, f *metadata.Feed) admin.SavedFeed {
 
 // PlanRestore returns the change that creates the feed of a backup, or nil if a feed has its name. The feed is paused. Its consumer may have
 // rows that are newer than the backup, so the feed begins anew when it resumes. Until then, the operator can add its sink to the settings.
-func PlanRestore(s *metadata.State, saved admin.SavedFeed, at Site) (*metadata.FeedChange, error) {
+func PlanRestore(s *metadata.State, saved operations.SavedFeed, at Site) (*metadata.FeedChange, error) {
 	if s.Feed(saved.Name) != nil {
 		return nil, nil
 	}

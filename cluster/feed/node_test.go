@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
 )
@@ -20,12 +20,12 @@ import (
 // follower is a node with the keyspace k, and a consumer that pulls its feed f.
 type follower struct {
 	*site.Site
-	ack admin.FeedPlace
+	ack operations.FeedPlace
 	// rows holds the field "after" of the last message for each table and key. source is the field "source" of the very last one.
 	rows   map[string]string
 	source string
 	// ranges holds the messages about deleted ranges.
-	ranges []admin.FeedMessage
+	ranges []operations.FeedMessage
 }
 
 func follow(t *testing.T, settings string, play func(*follower)) {
@@ -53,12 +53,12 @@ func (f *follower) restart() {
 func (f *follower) catchUp() (paused string) {
 	client, began, resolved := harness.HTTP(f.T), time.Now(), time.Time{}
 	harness.Await(f.T, "a mark or a pause", func() bool {
-		body, err := json.Marshal(admin.FeedPull{Feed: "f", Ack: f.ack})
+		body, err := json.Marshal(operations.FeedPull{Feed: "f", Ack: f.ack})
 		f.must(err)
 		reply, err := client.Post(fmt.Sprintf("http://%s:%d/v1/feedpull", f.Nodes[0].Host(), f.Nodes[0].AdminPort()), "application/json", bytes.NewReader(body))
 		f.must(err)
 		defer reply.Body.Close()
-		var batch admin.FeedBatch
+		var batch operations.FeedBatch
 		f.must(json.NewDecoder(reply.Body).Decode(&batch))
 		for _, m := range batch.Messages {
 			if at, isMark := m.Resolved(); isMark {
@@ -73,7 +73,7 @@ func (f *follower) catchUp() (paused string) {
 	return paused
 }
 
-func (f *follower) apply(sent admin.FeedMessage) {
+func (f *follower) apply(sent operations.FeedMessage) {
 	var m struct {
 		Op                     string
 		After, Source, Payload json.RawMessage

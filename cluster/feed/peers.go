@@ -6,8 +6,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -44,7 +44,7 @@ type fetched struct {
 type beat struct {
 	Feed     string
 	Term     uint64
-	Progress admin.FeedProgress
+	Progress operations.FeedProgress
 }
 
 // Serve returns the handler of one of the Verbs. Any goroutine may call the handler.

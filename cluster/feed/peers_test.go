@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/storage/notice"
 )
 
@@ -29,11 +29,11 @@ func FuzzFetched(f *testing.F) {
 func FuzzRequests(f *testing.F) {
 	f.Add(encode(fetch{Feed: "f", Term: 2, Life: 3}))
 	f.Add(encode(beat{Feed: "f", Term: 2}))
-	f.Add(encode(admin.FeedPull{Feed: "f"}))
+	f.Add(encode(operations.FeedPull{Feed: "f"}))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		comesBack[fetch](t, body)
 		comesBack[beat](t, body)
-		comesBack[admin.FeedPull](t, body)
+		comesBack[operations.FeedPull](t, body)
 	})
 }
 

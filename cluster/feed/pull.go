@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/feed/envelope"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // pullWait is how long a pull waits for messages.
@@ -42,16 +42,16 @@ func (m *mailbox) wake() {
 }
 
 // Pull acknowledges a batch, and asks the feed's runner for the next one. The batch is empty if the runner has none, or cannot be reached.
-func (s *Service) Pull(p admin.FeedPull, done func(admin.FeedBatch, error)) {
-	state, none := s.opts.State(), admin.FeedBatch{Messages: []admin.FeedMessage{}}
+func (s *Service) Pull(p operations.FeedPull, done func(operations.FeedBatch, error)) {
+	state, none := s.opts.State(), operations.FeedBatch{Messages: []operations.FeedMessage{}}
 	later := func() { s.env.AfterFunc(pullWait/4, func() { done(none, nil) }) }
 	switch f := state.Feed(p.Feed); {
 	case f == nil:
-		done(none, admin.Argument("there is no change feed %q", p.Feed))
+		done(none, operations.Argument("there is no change feed %q", p.Feed))
 	case f.Sink != "":
-		done(none, admin.Refused("the change feed %s sends its messages to the sink %q", f.Name, f.Sink))
+		done(none, operations.Refused("the change feed %s sends its messages to the sink %q", f.Name, f.Sink))
 	case f.State == metadata.FeedFailed:
-		done(none, admin.Refused("the change feed %s has failed: %s", f.Name, f.Reason))
+		done(none, operations.Refused("the change feed %s has failed: %s", f.Name, f.Reason))
 	case f.State == metadata.FeedPaused:
 		none.Paused = cmp.Or(f.Reason, "an operator has paused it")
 		later()
@@ -60,7 +60,7 @@ func (s *Service) Pull(p admin.FeedPull, done func(admin.FeedBatch, error)) {
 	default:
 		m := messaging.Message{Verb: messaging.FeedPull, Body: encode(p), Epoch: state.Epoch, Timeout: pullWait + fetchTime}
 		s.call(state.Node(f.Runner), m, func(b []byte, err error) {
-			var batch admin.FeedBatch
+			var batch operations.FeedBatch
 			if err != nil || json.Unmarshal(b, &batch) != nil {
 				later()
 				return
@@ -71,7 +71,7 @@ func (s *Service) Pull(p admin.FeedPull, done func(admin.FeedBatch, error)) {
 }
 
 func (s *Service) servePull(body []byte, reply func([]byte, error)) {
-	var p admin.FeedPull
+	var p operations.FeedPull
 	if err := json.Unmarshal(body, &p); err != nil {
 		reply(nil, err)
 		return
@@ -87,7 +87,7 @@ func (s *Service) servePull(body []byte, reply func([]byte, error)) {
 		reply(nil, errStaleTerm)
 		return
 	}
-	if done := m.done; done != nil && p.Ack == (admin.FeedPlace{Term: r.encoder.Term, Seq: m.batch[len(m.batch)-1].Seq}) {
+	if done := m.done; done != nil && p.Ack == (operations.FeedPlace{Term: r.encoder.Term, Seq: m.batch[len(m.batch)-1].Seq}) {
 		m.Close()
 		done(nil)
 	}
@@ -95,9 +95,9 @@ func (s *Service) servePull(body []byte, reply func([]byte, error)) {
 	var stop func()
 	m.arrived = func() {
 		stop()
-		batch := admin.FeedBatch{Messages: make([]admin.FeedMessage, len(m.batch)), Now: s.opts.Trusted()}
+		batch := operations.FeedBatch{Messages: make([]operations.FeedMessage, len(m.batch)), Now: s.opts.Trusted()}
 		for i, x := range m.batch {
-			batch.Messages[i], batch.Last = admin.FeedMessage{Key: x.Key, Value: x.Value}, admin.FeedPlace{Term: r.encoder.Term, Seq: x.Seq}
+			batch.Messages[i], batch.Last = operations.FeedMessage{Key: x.Key, Value: x.Value}, operations.FeedPlace{Term: r.encoder.Term, Seq: x.Seq}
 		}
 		reply(batch.JSON(), nil)
 	}

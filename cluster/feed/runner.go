@@ -8,9 +8,9 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/feed/envelope"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -48,7 +48,7 @@ type runner struct {
 	saved, logged time.Time
 	budget        budget
 	idle, retry   backoff.Pause
-	report        admin.FeedProgress
+	report        operations.FeedProgress
 }
 
 // peer is what a runner knows of a node's queue.

@@ -14,9 +14,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/redact"
@@ -89,7 +89,7 @@ type watch struct {
 	// heard is when the runner of the term "term" last gave a sign of life, and report is what it said.
 	heard  time.Time
 	term   uint64
-	report admin.FeedProgress
+	report operations.FeedProgress
 	// progress describes the progress in the feed's record, and progressed is when that last changed.
 	progress   string
 	progressed time.Time
@@ -245,10 +245,10 @@ func (s *Service) offer(w *watch, f, next *metadata.Feed, then func()) {
 }
 
 // Statuses returns the state of each feed, as this node knows it.
-func (s *Service) Statuses() []admin.FeedStatus {
-	state, out := s.opts.State(), []admin.FeedStatus{}
+func (s *Service) Statuses() []operations.FeedStatus {
+	state, out := s.opts.State(), []operations.FeedStatus{}
 	for _, f := range state.Feeds {
-		x := admin.FeedStatus{Name: f.Name, Sink: f.Sink, State: string(f.State), Reason: f.Reason, Term: f.Term, Tables: tableNames(state, f)}
+		x := operations.FeedStatus{Name: f.Name, Sink: f.Sink, State: string(f.State), Reason: f.Reason, Term: f.Term, Tables: tableNames(state, f)}
 		silent := true
 		if w := s.watchOf(f.Name); w != nil {
 			if x.FeedProgress, silent = w.report, s.env.Now().Sub(w.heard) > takeOverAfter; w.runner != nil {

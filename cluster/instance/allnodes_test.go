@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/localring"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -146,7 +146,7 @@ func TestAllNodes(t *testing.T) {
 		expect("--all-nodes snapshot -kt ks.heavy", 0, allOK, "")
 		var listed struct {
 			Nodes []struct {
-				Answer struct{ Snapshots []admin.Snapshot }
+				Answer struct{ Snapshots []operations.Snapshot }
 			}
 		}
 		check(t, json.Unmarshal([]byte(s.Tool(0, "--all-nodes listsnapshots -F json")), &listed))

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/audit"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -96,15 +97,15 @@ func (c encryptionControl) verbs() []admin.Handler {
 	return []admin.Handler{admin.Do(admin.ReloadEncryptionVerb, c.reload), admin.EncryptionStatusVerb.By(c.status), admin.ReencryptVerb.By(c.reencrypt)}
 }
 
-func (c encryptionControl) status(ctx context.Context, _ admin.Nothing) (admin.EncryptionStatus, error) {
+func (c encryptionControl) status(ctx context.Context, _ admin.Nothing) (operations.EncryptionStatus, error) {
 	s, err := c.recovery.node.Encryption.Status(ctx)
 	s.BackupKeys = c.recovery.backups.Keys()
 	return s, err
 }
 
-func (c encryptionControl) reencrypt(ctx context.Context, _ admin.Nothing) (admin.EncryptionStatus, error) {
+func (c encryptionControl) reencrypt(ctx context.Context, _ admin.Nothing) (operations.EncryptionStatus, error) {
 	if err := c.recovery.node.Encryption.Reencrypt(ctx); err != nil {
-		return admin.EncryptionStatus{}, err
+		return operations.EncryptionStatus{}, err
 	}
 	return c.status(ctx, admin.Nothing{})
 }
@@ -116,7 +117,7 @@ func (c encryptionControl) reload(ctx context.Context, a admin.ReloadEncryption)
 	}
 	keys, err := loadKeys(cfg.Keys, c.recovery.running)
 	if err != nil {
-		return admin.Failed("%v. Nothing was changed", err)
+		return operations.Failed("%v. Nothing was changed", err)
 	}
 	if err := c.recovery.node.Encryption.Reload(ctx, keys, a.LostKey); err != nil {
 		return err
@@ -126,11 +127,11 @@ func (c encryptionControl) reload(ctx context.Context, a admin.ReloadEncryption)
 	}
 	// The data are in danger until the files are rewritten, so that goes on even if the operator's connection breaks.
 	s, err := c.reencrypt(context.WithoutCancel(ctx), admin.Nothing{})
-	if err == nil && slices.ContainsFunc(s.Keys, func(k admin.KeyUse) bool { return k.Lost }) {
+	if err == nil && slices.ContainsFunc(s.Keys, func(k operations.KeyUse) bool { return k.Lost }) {
 		err = errors.New("some files were in use")
 	}
 	if err != nil {
-		return admin.Failed("not all files have left the lost key: %v. Do not stop the node, and run nodetool reencrypt", err)
+		return operations.Failed("not all files have left the lost key: %v. Do not stop the node, and run nodetool reencrypt", err)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/planner/access"
@@ -74,7 +75,7 @@ func (a *authCaches) verbs() []admin.Handler {
 func (a *authCaches) get(_ context.Context, x admin.AuthCache) (admin.AuthCache, error) {
 	c, ok := cacheNames[x.Name]
 	if !ok {
-		return x, admin.Argument("Unknown cache name: %s", x.Name)
+		return x, operations.Argument("Unknown cache name: %s", x.Name)
 	}
 	p := a.roles.Policy(c)
 	x.ValidityMS, x.UpdateMS = new(int(p.Validity.Milliseconds())), new(int(cmp.Or(p.UpdateInterval, p.Validity).Milliseconds()))
@@ -85,7 +86,7 @@ func (a *authCaches) get(_ context.Context, x admin.AuthCache) (admin.AuthCache,
 func (a *authCaches) set(_ context.Context, x admin.AuthCache) error {
 	c, ok := cacheNames[x.Name]
 	if !ok {
-		return admin.Argument("Unknown cache name: %s", x.Name)
+		return operations.Argument("Unknown cache name: %s", x.Name)
 	}
 	of, values := tuning.AuthCaches[c], tuning.Values{}
 	numbers := []*int{x.ValidityMS, x.UpdateMS, x.MaxEntries}
@@ -93,7 +94,7 @@ func (a *authCaches) set(_ context.Context, x admin.AuthCache) error {
 		switch n := numbers[i]; {
 		case n == nil:
 		case !s.Allows(int64(*n)):
-			return admin.Argument("%d is out of range", *n)
+			return operations.Argument("%d is out of range", *n)
 		default:
 			values[s] = s.Value(int64(*n))
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/access"
@@ -41,7 +42,7 @@ func (g cidrGroups) list(ctx context.Context, a admin.CIDRGroup) (r admin.CIDRLi
 func (g cidrGroups) ofAddress(ctx context.Context, a admin.AddressArguments) (r admin.CIDRList, err error) {
 	address, err := netip.ParseAddr(a.Address)
 	if err != nil {
-		return r, admin.Argument("Invalid IP %s", a.Address)
+		return r, operations.Argument("Invalid IP %s", a.Address)
 	}
 	groups, err := g.roles.GroupsOf(ctx, address)
 	return admin.CIDRList{Items: slices.Sorted(slices.Values(groups))}, err

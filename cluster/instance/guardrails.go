@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/pulse"
@@ -104,7 +105,7 @@ func (g *guardrails) set(_ context.Context, a admin.Guardrails) error {
 		return c.Check(g.node.Schemas.KeyspaceRF())
 	})
 	if err != nil {
-		return admin.Argument("%v", err)
+		return operations.Argument("%v", err)
 	}
 	g.checkDisks()
 	return nil

@@ -4,10 +4,11 @@ import (
 	"context"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
 	"github.com/helenusdb/helenus/cluster/admin/report"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
 	"github.com/helenusdb/helenus/internal/fair"
 )
 
@@ -42,7 +43,7 @@ func newInspection(cfg *config.Config, f *Options, b *Budget, n *node.Node, list
 
 func (in inspection) verbs() []admin.Handler {
 	return []admin.Handler{
-		admin.CheckupVerb.By(func(ctx context.Context, _ admin.Nothing) (admin.Checkup, error) { return in.Checkup(ctx), nil }),
+		admin.CheckupVerb.By(func(ctx context.Context, _ admin.Nothing) (operations.Checkup, error) { return in.Checkup(ctx), nil }),
 		admin.VitalsVerb.By(func(ctx context.Context, _ admin.Nothing) (admin.ClusterVitals, error) { return in.Vitals(ctx), nil }),
 		admin.NodeGroupsVerb.By(func(context.Context, admin.Nothing) (admin.NodeGroups, error) { return in.NodeGroups(), nil }),
 	}

@@ -9,16 +9,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/localring"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // awaitUnsafe waits until exactly the named checks are unsafe, and returns their findings.
-func (s *testSite) awaitUnsafe(names string) (found []admin.Finding) {
+func (s *testSite) awaitUnsafe(names string) (found []operations.Finding) {
 	s.T.Helper()
 	var last string
 	defer func() {
@@ -27,13 +27,13 @@ func (s *testSite) awaitUnsafe(names string) (found []admin.Finding) {
 		}
 	}()
 	harness.Await(s.T, "the unsafe checks "+names, func() bool {
-		var result admin.Checkup
+		var result operations.Checkup
 		var unsafe []string
 		last, _ = s.TryTool(0, "checkup -F json")
 		check(s.T, json.Unmarshal([]byte(last), &result))
 		found = nil
 		for _, c := range result.Checks {
-			if c.Verdict == admin.Unsafe {
+			if c.Verdict == operations.Unsafe {
 				unsafe, found = append(unsafe, c.Name), append(found, c.Findings...)
 			}
 		}

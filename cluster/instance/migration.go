@@ -1,11 +1,13 @@
 package instance
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
 	"github.com/helenusdb/helenus/cluster/migration"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 )
 
 // migrationControl offers the verbs of a live migration.
@@ -14,11 +16,12 @@ type migrationControl struct{ *migration.Service }
 func (migrationControl) settings() map[string]string { return nil }
 
 func (m migrationControl) verbs() []admin.Handler {
-	return []admin.Handler{admin.MigrationStepVerb.By(m.Step), admin.MigrationStatusVerb.By(m.Status)}
+	status := func(ctx context.Context, _ admin.Nothing) (operations.MigrationStatus, error) { return m.Status(ctx) }
+	return []admin.Handler{admin.MigrationStepVerb.By(m.Step), admin.MigrationStatusVerb.By(status)}
 }
 
 // addMigration adds the figures of a live migration, if there is one.
-func addMigration(figures *metrics.Node, p admin.MigrationProgress) {
+func addMigration(figures *metrics.Node, p operations.MigrationProgress) {
 	if p.Phase == "" {
 		return
 	}

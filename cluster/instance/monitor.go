@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/net/netutil"
 
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/cql/errorcount"
 )
 

@@ -13,9 +13,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cluster/peers/seeds"
 )
 
@@ -109,7 +110,7 @@ func (p *process) reloadSeeds(ctx context.Context, _ admin.Nothing) (admin.Seeds
 		case len(cfg.Seeds) == 0:
 			return admin.Seeds{}, nil
 		case p.source == nil:
-			return admin.Seeds{}, admin.Refused("the node was started without seeds: it needs a restart to speak with other nodes")
+			return admin.Seeds{}, operations.Refused("the node was started without seeds: it needs a restart to speak with other nodes")
 		}
 		if err := p.source.Set(cfg.Seeds); err != nil {
 			return admin.Seeds{}, err
@@ -121,7 +122,7 @@ func (p *process) reloadSeeds(ctx context.Context, _ admin.Nothing) (admin.Seeds
 
 func (p *process) stop(context.Context, admin.Nothing) error {
 	if p.options.Stop == nil {
-		return admin.Unsupported("this node is part of another program, which has to stop it")
+		return operations.Unsupported("this node is part of another program, which has to stop it")
 	}
 	p.options.Stop()
 	return nil

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/internal/fair"
 )
@@ -48,27 +49,27 @@ func (c queryControl) list(context.Context, admin.Nothing) (admin.Queries, error
 func (c queryControl) cancel(_ context.Context, q admin.QueryID) error {
 	id, err := strconv.ParseUint(q.ID, 16, 64)
 	if err != nil {
-		return admin.Argument("%q is not an id from nodetool queries", q.ID)
+		return operations.Argument("%q is not an id from nodetool queries", q.ID)
 	}
 	err = server.ErrNotRunning
 	if s := c.native.server.Load(); s != nil {
 		err = s.Cancel(fair.ID(id))
 	}
 	if err != nil {
-		return admin.Argument("%v", err)
+		return operations.Argument("%v", err)
 	}
 	return nil
 }
 
 func (c queryControl) disconnect(_ context.Context, d admin.Disconnection) (out admin.Disconnected, _ error) {
 	if d == (admin.Disconnection{}) {
-		return out, admin.Argument("name a client or a role")
+		return out, operations.Argument("name a client or a role")
 	}
 	text := strings.TrimPrefix(d.Client, "/") // nodetool clientstats prints addresses so
 	exact, _ := netip.ParseAddrPort(text)
 	host, _ := netip.ParseAddr(text)
 	if d.Client != "" && !exact.IsValid() && !host.IsValid() {
-		return out, admin.Argument("%q is not an IP address, with or without a port", d.Client)
+		return out, operations.Argument("%q is not an IP address, with or without a port", d.Client)
 	}
 	if s := c.native.server.Load(); s != nil {
 		out.Connections = s.Disconnect(func(from netip.AddrPort, user string) bool {

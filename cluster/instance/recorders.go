@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/audit"
 	"github.com/helenusdb/helenus/planner/session"
 )
@@ -98,7 +99,7 @@ func (r *recorders) apply(l *requestLog, o audit.Options) error {
 		// A log with an archive_command cannot be changed while it is on. The old and the new log would briefly be open together, and each
 		// would archive the file that the other is still writing.
 		if old != nil && o["archive_command"]+l.options["archive_command"] != "" {
-			return admin.Refused("a log with an archive_command must be disabled before it is changed")
+			return operations.Refused("a log with an archive_command must be disabled before it is changed")
 		}
 		if files, err = l.open(o, &recording); err != nil {
 			return err
@@ -125,15 +126,15 @@ func (r *recorders) enable(l *requestLog, given map[string]string) (err error) {
 	o := maps.Clone(l.standard)
 	for name, value := range given {
 		if name == audit.AllowCommand || name == "archive_command" && l.standard[audit.AllowCommand] != "true" {
-			return admin.Refused("Can't enable log archiving via nodetool unless %s.%s is set to true", l.block, audit.AllowCommand)
+			return operations.Refused("Can't enable log archiving via nodetool unless %s.%s is set to true", l.block, audit.AllowCommand)
 		}
 		if o, err = o.With(name, value); err != nil {
-			return admin.Argument("%s: %v", name, err)
+			return operations.Argument("%s: %v", name, err)
 		}
 	}
 	o["enabled"] = "true"
 	if err = r.apply(l, o); errors.Is(err, audit.ErrNoFolder) {
-		return admin.Argument("%v", err)
+		return operations.Argument("%v", err)
 	}
 	return err
 }
@@ -151,7 +152,7 @@ func (r *recorders) resetQueries(context.Context, admin.Nothing) error {
 
 func (r *recorders) setProbability(_ context.Context, p admin.Probability) error {
 	if p.Value < 0 || p.Value > 1 {
-		return admin.Argument("Trace probability must be between 0 and 1")
+		return operations.Argument("Trace probability must be between 0 and 1")
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -11,14 +11,15 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
 	"github.com/helenusdb/helenus/cluster/admin/history"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cluster/instance/lastbackup"
 	"github.com/helenusdb/helenus/cluster/instance/rehearsal"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/cluster/peers/seeds"
 	"github.com/helenusdb/helenus/cql/certs"
 	"github.com/helenusdb/helenus/internal/event"
@@ -175,11 +176,11 @@ func checkExpiry(port string, s *certs.Store) error {
 }
 
 func (r *recovery) facts(ctx context.Context) checkup.Recovery {
-	f := checkup.Recovery{Start: admin.Safe, BackupAge: r.backups.Age(), BackupLacks: r.backups.Partial()}
+	f := checkup.Recovery{Start: operations.Safe, BackupAge: r.backups.Age(), BackupLacks: r.backups.Partial()}
 	if err := r.starts.Now(ctx); errors.Is(err, rehearsal.ErrUnknown) {
-		f.Start, f.Reason = admin.Unknown, err.Error()
+		f.Start, f.Reason = operations.Unknown, err.Error()
 	} else if err != nil {
-		f.Start, f.Reason = admin.Unsafe, err.Error()
+		f.Start, f.Reason = operations.Unsafe, err.Error()
 	} else if cfg, err := r.settingsNow(); err == nil { // the next trial reports an error
 		f.EndingTokens, f.UncheckedTokens = keysource.Endings(ctx, cfg.Keys, r.started)
 	}

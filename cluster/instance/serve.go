@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin/report"
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cluster/peers/seeds"
 	"github.com/helenusdb/helenus/cluster/requests/clients"
 	"github.com/helenusdb/helenus/cluster/topology/stream"

@@ -16,6 +16,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/instance/localring"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
@@ -268,7 +269,7 @@ func TestHoldEndsTransactions(t *testing.T) {
 		s.openAccounts(c)
 		tool := nodetool.NewClient(net.JoinHostPort(s.Nodes[0].Host(), strconv.Itoa(s.Nodes[0].AdminPort())), nodetool.Access{})
 		hold := func(id uint64, seconds int) error {
-			return tool.Call(harness.Context(t), admin.HoldTransactionsVerb.Name, admin.Hold{ID: id, Seconds: seconds}, nil)
+			return tool.Call(harness.Context(t), admin.HoldTransactionsVerb.Name, operations.Hold{ID: id, Seconds: seconds}, nil)
 		}
 		s.Nodes[2].Slow(10 * time.Millisecond)
 		s.underLoad(transfers(), func(progress func()) {

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration/origin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -24,7 +24,7 @@ import (
 
 // This method examines the origin and creates the origin's schema in this cluster. It returns the initial migration record, and notes on
 // what cannot be migrated exactly. If the migration is not possible, the method changes nothing.
-func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (first *metadata.Migration, notes []string, err error) {
+func (s *Service) check(ctx context.Context, a *operations.MigrationStep) (first *metadata.Migration, notes []string, err error) {
 	if s.Active() {
 		return nil, nil, errors.New("a migration is under way: see helenus migrate status")
 	}
@@ -135,7 +135,7 @@ func (s *Service) checkCluster(ctx context.Context, c liveOrigin) error {
 
 // checkSameOrigin returns an error unless the addresses in the operator's command lead to the same origin that the running migration m
 // uses.
-func (s *Service) checkSameOrigin(ctx context.Context, a *admin.MigrationStep, m *metadata.Migration) error {
+func (s *Service) checkSameOrigin(ctx context.Context, a *operations.MigrationStep, m *metadata.Migration) error {
 	if a.Keyspaces != nil && !slices.Equal(slices.Sorted(slices.Values(a.Keyspaces)), m.Keyspaces) {
 		return fmt.Errorf("the migration of %s is under way: finish or abort it first", strings.Join(m.Keyspaces, ", "))
 	}
@@ -222,7 +222,7 @@ func sameColumn(a, b *schema.Column) bool {
 }
 
 // checkTable returns an error if a table of the origin cannot be moved.
-func (s *Service) checkTable(ctx context.Context, c *origin.Cluster, a *admin.MigrationStep, theirs *schema.Snapshot, t *schema.Table) error {
+func (s *Service) checkTable(ctx context.Context, c *origin.Cluster, a *operations.MigrationStep, theirs *schema.Snapshot, t *schema.Table) error {
 	if t.Compact != 0 {
 		return errors.New("CQL hides parts of a compact table: DROP COMPACT STORAGE first, or move its folders by helenus migrate DIR")
 	}

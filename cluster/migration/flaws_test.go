@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
@@ -35,7 +35,7 @@ func script(t *testing.T, operate func(m *move, lives []*life)) {
 }
 
 // step takes a step that must succeed.
-func (l *life) step(a admin.MigrationStep) {
+func (l *life) step(a operations.MigrationStep) {
 	if _, err := l.service.Step(l.ctx, a); err != nil {
 		l.w.Errorf("%s: %v", a.Step, err)
 	}
@@ -45,14 +45,14 @@ func (l *life) step(a admin.MigrationStep) {
 func (l *life) event(f func()) { _ = l.do(l.ctx, toOrigin, " event", func() error { f(); return nil }) }
 
 func (m *move) copySnapshots(l *life) {
-	l.step(admin.MigrationStep{Step: "copy", FromSnapshots: true})
+	l.step(operations.MigrationStep{Step: "copy", FromSnapshots: true})
 	m.send(l)
 }
 
 // verifyAndSwitch returns the notes of the switch, or its refusal.
 func (l *life) verifyAndSwitch() (said string, switched bool) {
-	l.step(admin.MigrationStep{Step: "verify"})
-	res, err := l.service.Step(l.ctx, admin.MigrationStep{Step: "switch"})
+	l.step(operations.MigrationStep{Step: "verify"})
+	res, err := l.service.Step(l.ctx, operations.MigrationStep{Step: "switch"})
 	return fmt.Sprint(res.Notes, err), err == nil
 }
 
@@ -78,8 +78,8 @@ func TestFlawsStopSwitchUntilNewCopy(t *testing.T) {
 			_ = l.service.Mirror(l.ctx, func(to exec.Mirror) error { return to.Write(l.ctx, w, func() error { return errLost }) }) // it fails
 		},
 		flawUnflushed: func(m *move, l *life) {
-			if res, err := l.service.Step(l.ctx, admin.MigrationStep{Step: "send"}); err == nil {
-				l.step(admin.MigrationStep{Step: "sent", Sent: res.Shipment})
+			if res, err := l.service.Step(l.ctx, operations.MigrationStep{Step: "send"}); err == nil {
+				l.step(operations.MigrationStep{Step: "sent", Sent: res.Shipment})
 			}
 		},
 	} {
@@ -110,7 +110,7 @@ func TestCopyByCQLNeedsWordOnlyForSigns(t *testing.T) {
 			l, x := lives[0], m.cellWrite(1)
 			change(&x)
 			l.event(func() { m.there.apply(&x, x.Timestamp) })
-			l.step(admin.MigrationStep{Step: "copy"})
+			l.step(operations.MigrationStep{Step: "copy"})
 			_ = l.service.await(l.ctx, func(s *metadata.State) bool { return l.service.checkCopied(&s.Migration) == nil }) // else verify fails
 			if said, switched := l.verifyAndSwitch(); switched != (want == "Warning") || !strings.Contains(said, want) {
 				m.Errorf("the switch says %s, want %q", said, want)
@@ -175,10 +175,10 @@ func TestStatusNamesStuckRows(t *testing.T) {
 				m.here.apply(new(m.markerWrite(planner.Delete, k)), m.now().UnixMicro())
 			}
 		})
-		l.step(admin.MigrationStep{Step: "verify"})
+		l.step(operations.MigrationStep{Step: "verify"})
 		for named := 0; named < 9 && backoff.Sleep(l.ctx, restTime) == nil; {
-			nodes := sliceutil.Map(lives, func(l *life) admin.MigrationNode { return l.service.nodeStatus() })
-			if named = strings.Count(fmt.Sprint(nodes), "k.rows, key"); sliceutil.All(nodes, func(n admin.MigrationNode) bool { return n.Done == 1 && n.Problem == "" }) {
+			nodes := sliceutil.Map(lives, func(l *life) operations.MigrationNode { return l.service.nodeStatus() })
+			if named = strings.Count(fmt.Sprint(nodes), "k.rows, key"); sliceutil.All(nodes, func(n operations.MigrationNode) bool { return n.Done == 1 && n.Problem == "" }) {
 				m.Error("verify would end with success")
 			}
 		}
@@ -194,11 +194,11 @@ func TestSwitchWaitsForFailedWrite(t *testing.T) {
 	script(t, func(m *move, lives []*life) {
 		l, x := lives[0], m.cellWrite(1)
 		m.copySnapshots(l)
-		l.step(admin.MigrationStep{Step: "verify"})
+		l.step(operations.MigrationStep{Step: "verify"})
 		time.Sleep(5 * time.Second)
 		(&passage{l.service.current.Load(), true}).note(&exec.Mirrored{Statements: []exec.Statement{x}}, false, errLost)
 		l.event(func() { m.sim.After(time.Second, func() { m.there.apply(&x, x.Timestamp) }) })
-		l.step(admin.MigrationStep{Step: "switch", AcceptInexact: true})
+		l.step(operations.MigrationStep{Step: "switch", AcceptInexact: true})
 		l.event(func() {
 			if len(m.here.row(m.rows, x.Key).Cells) == 0 {
 				m.Error("only the origin gets the write")

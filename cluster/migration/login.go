@@ -11,7 +11,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/storage/smallfile"
@@ -28,13 +28,13 @@ type logins struct {
 }
 
 type savedLogin struct {
-	ID    schema.UUID       `json:"id"`
-	Login admin.OriginLogin `json:"login"`
+	ID    schema.UUID            `json:"id"`
+	Login operations.OriginLogin `json:"login"`
 }
 
 var errNoLogin = errors.New("the login for the origin is lost: give it again by helenus migrate mirror")
 
-func (l *logins) find(id schema.UUID) (admin.OriginLogin, error) {
+func (l *logins) find(id schema.UUID) (operations.OriginLogin, error) {
 	var saved savedLogin
 	if smallfile.OriginLogin.LoadJSON(l.fs, l.dir, &saved) != nil {
 		// The file is missing or damaged. Another node may still have the login.
@@ -45,12 +45,12 @@ func (l *logins) find(id schema.UUID) (admin.OriginLogin, error) {
 			return x.Login, nil
 		}
 	}
-	return admin.OriginLogin{}, errNoLogin
+	return operations.OriginLogin{}, errNoLogin
 }
 
 // This method returns the origin's credentials with the given id. If this node does not have the credentials, it asks the other nodes. It
 // saves the credentials in a file for the next start.
-func (s *Service) login(ctx context.Context, id schema.UUID) (admin.OriginLogin, error) {
+func (s *Service) login(ctx context.Context, id schema.UUID) (operations.OriginLogin, error) {
 	l := &s.logins
 	login, err := l.find(id)
 	if err != nil {

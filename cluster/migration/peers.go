@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/migration/origin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -23,9 +23,9 @@ type question struct {
 	// when the pause began.
 	Version uint64 `json:"version,omitempty"`
 	// ID is the id of a login. For askReach, Login and Origin are the credentials and the addresses to try.
-	ID     schema.UUID       `json:"id,omitzero"`
-	Login  admin.OriginLogin `json:"login,omitzero"`
-	Origin []string          `json:"origin,omitempty"`
+	ID     schema.UUID            `json:"id,omitzero"`
+	Login  operations.OriginLogin `json:"login,omitzero"`
+	Origin []string               `json:"origin,omitempty"`
 	// Keyspaces lists the keyspaces in which askBar blocks writes and imports.
 	Keyspaces []string `json:"keyspaces,omitempty"`
 	// Late lists writes with old timestamps. They come with askServing, which older versions answer too.
@@ -69,11 +69,11 @@ const (
 )
 
 type answer struct {
-	Error       string              `json:"error,omitempty"`
-	Node        admin.MigrationNode `json:"node,omitzero"`
-	Connections []netip.AddrPort    `json:"connections,omitempty"`
-	Login       admin.OriginLogin   `json:"login,omitzero"`
-	Sent        origin.Sent         `json:"sent,omitzero"`
+	Error       string                   `json:"error,omitempty"`
+	Node        operations.MigrationNode `json:"node,omitzero"`
+	Connections []netip.AddrPort         `json:"connections,omitempty"`
+	Login       operations.OriginLogin   `json:"login,omitzero"`
+	Sent        origin.Sent              `json:"sent,omitzero"`
 	// Run is a random number that identifies the node's process. It is 0 if the node runs an older version, which records no flaws.
 	Run uint64 `json:"run,omitempty"`
 }

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -104,7 +104,7 @@ func (p *progress) advance(done float64, rows int64) {
 	p.done, p.rows = done, p.rows+rows
 }
 
-func (p *progress) show(into *admin.MigrationProgress) {
+func (p *progress) show(into *operations.MigrationProgress) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if into.Done, into.Rows = p.done, p.rows; p.done > p.first {

@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration/origin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -44,7 +44,7 @@ type Service struct {
 	port  port
 	clock clock
 	// dial opens a session with the origin, and random returns a random number.
-	dial   func(hosts []string, login admin.OriginLogin) (source, error)
+	dial   func(hosts []string, login operations.OriginLogin) (source, error)
 	random func() uint64
 	dialer origin.Dialer
 	logins logins
@@ -109,7 +109,7 @@ func (t *trouble) get() error {
 func New(o Options) *Service {
 	s := &Service{o: o, node: o.Node, port: o.Port, clock: o.Clock, random: rand.Uint64, logins: logins{fs: o.FS, dir: o.Dir}}
 	s.process, s.telling = rand.Uint64()|1, make(chan struct{}, 1)
-	s.dial = func(hosts []string, login admin.OriginLogin) (source, error) { return s.connect(hosts, login) }
+	s.dial = func(hosts []string, login operations.OriginLogin) (source, error) { return s.connect(hosts, login) }
 	o.Port.Serve(s.serve)
 	return s
 }

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration/foreign"
 	"github.com/helenusdb/helenus/cluster/migration/origin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -30,7 +30,7 @@ type node interface {
 	Timeouts() cql.Timeouts
 	TimeUUID() schema.UUID
 	LatestExpiry() int64
-	PendingHints() []admin.PendingHints
+	PendingHints() []operations.PendingHints
 }
 
 // This interface gives access to the metadata log and the other nodes. migrationpart.Port implements it.
@@ -101,7 +101,7 @@ func schemaOf(records schema.Records) (whole *schema.Snapshot, left []string, er
 	return whole, found.Left, err
 }
 
-func (s *Service) connect(hosts []string, login admin.OriginLogin) (liveOrigin, error) {
+func (s *Service) connect(hosts []string, login operations.OriginLogin) (liveOrigin, error) {
 	c, err := origin.Connect(origin.Options{
 		Hosts: hosts, Login: login, DC: s.port.Self().DC, Partitioner: s.node.Partitioner(), Dialer: &s.dialer, Timeouts: s.node.Timeouts,
 	})

@@ -14,9 +14,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration/origin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -319,7 +319,7 @@ func (m *move) operate(ctx context.Context, random *rand.Rand) {
 		if l == nil {
 			continue
 		}
-		a := admin.MigrationStep{Step: nextStep[record.Phase]}
+		a := operations.MigrationStep{Step: nextStep[record.Phase]}
 		switch c := record.Snapshots; {
 		case record.Phase == metadata.Mirroring:
 			a.FromSnapshots = m.fromSnapshots
@@ -344,7 +344,7 @@ func (m *move) operate(ctx context.Context, random *rand.Rand) {
 
 // send does what nodetool snapshot and helenus migrate send do.
 func (m *move) send(l *life) {
-	res, err := l.service.Step(l.ctx, admin.MigrationStep{Step: "send"})
+	res, err := l.service.Step(l.ctx, operations.MigrationStep{Step: "send"})
 	if err != nil {
 		return
 	}
@@ -364,8 +364,8 @@ func (m *move) send(l *life) {
 			return
 		}
 	}
-	x.Flush = &admin.FlushCheck{}
-	_, _ = l.service.Step(l.ctx, admin.MigrationStep{Step: "sent", Sent: x}) // the operator sends again
+	x.Flush = &operations.FlushCheck{}
+	_, _ = l.service.Step(l.ctx, operations.MigrationStep{Step: "sent", Sent: x}) // the operator sends again
 }
 
 // planFaults schedules the faults of the first seconds. They come in bursts, so that steps succeed between them.

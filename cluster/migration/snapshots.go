@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -126,14 +126,14 @@ var errNoSnapshots = errors.New("no snapshots are expected now: helenus migrate 
 
 // This method describes what one node of the origin must send. The parameter "sender" is that node's host id or address, and may be "" if
 // the origin has only one node.
-func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, error) {
+func (r *run) shipment(ctx context.Context, sender string) (*operations.Shipment, error) {
 	state, _ := r.port.State()
 	m, nodes := &state.Migration, r.origin.Nodes()
 	c := m.Snapshots
 	if m.Phase != metadata.Copying || c == nil || c.Tag == "" {
 		return nil, errNoSnapshots
 	}
-	out := &admin.Shipment{Tag: c.Tag, Tables: c.Tables, Spans: map[string][]admin.Span{}, Ring: ringHash(state)}
+	out := &operations.Shipment{Tag: c.Tag, Tables: c.Tables, Spans: map[string][]operations.Span{}, Ring: ringHash(state)}
 	if !slices.Equal(c.Nodes, hostIDs(nodes)) {
 		return nil, errors.New("a node has joined or left the origin: run helenus migrate copy --from-snapshots again")
 	}
@@ -162,13 +162,13 @@ func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, err
 		if err != nil {
 			return nil, err
 		}
-		out.Spans[name] = admin.SpansOf(ring.NewPlacement(ring.New(nodes), strategy, nodes[i]), out.Host, r.node.Partitioner())
+		out.Spans[name] = operations.SpansOf(ring.NewPlacement(ring.New(nodes), strategy, nodes[i]), out.Host, r.node.Partitioner())
 	}
 	// The snapshot may be taken again, and then needs a new witness. Without one, its evidence is merely weaker.
 	_ = r.origin.LeaveWitness(ctx, fmt.Sprint(c.Tag, "-", r.clock.Wall().UnixMicro()))
 	// After an error no table is known to be unwritten, and each one needs evidence of a flush.
 	unwritten, _ := r.origin.Unwritten(ctx, out.Host)
-	flush := &admin.FlushCheck{Optional: m.AcceptInexact}
+	flush := &operations.FlushCheck{Optional: m.AcceptInexact}
 	for _, t := range r.tablesWith(m, c.Tables) {
 		if len(out.Spans[t.Keyspace]) > 0 && !unwritten[nameOf(t)] {
 			flush.Unproved = append(flush.Unproved, t.ID)
@@ -191,7 +191,7 @@ func (s *Service) tablesWith(m *metadata.Migration, ids []schema.UUID) []*schema
 
 // noteSent records that the files of one origin node have been imported, and reports whether all nodes of the origin have now sent their
 // files.
-func (s *Service) noteSent(ctx context.Context, sent *admin.Shipment) (complete bool, err error) {
+func (s *Service) noteSent(ctx context.Context, sent *operations.Shipment) (complete bool, err error) {
 	m, err := s.update(ctx, s.record().ID, func(m *metadata.Migration) error {
 		state, _ := s.port.State()
 		switch {

@@ -10,15 +10,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration/origin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // Progress returns how far this node has come with its part of the migration.
-func (s *Service) Progress() admin.MigrationProgress { return s.nodeStatus().MigrationProgress }
+func (s *Service) Progress() operations.MigrationProgress { return s.nodeStatus().MigrationProgress }
 
-func (s *Service) nodeStatus() (n admin.MigrationNode) {
+func (s *Service) nodeStatus() (n operations.MigrationNode) {
 	state, _ := s.port.State()
 	m, r, err := &state.Migration, s.current.Load(), s.starting.get()
 	if n.Phase = string(m.Phase); r != nil && m.Phase != metadata.NotMigrating {
@@ -50,9 +50,9 @@ func (s *Service) nodeStatus() (n admin.MigrationNode) {
 }
 
 // Status returns the state of the migration. It asks all nodes for their progress, and the origin for its clients.
-func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationStatus, error) {
+func (s *Service) Status(ctx context.Context) (operations.MigrationStatus, error) {
 	m := s.record()
-	st := admin.MigrationStatus{Phase: string(m.Phase), Origin: m.Origin, Keyspaces: m.Keyspaces, Inexact: m.Guessed}
+	st := operations.MigrationStatus{Phase: string(m.Phase), Origin: m.Origin, Keyspaces: m.Keyspaces, Inexact: m.Guessed}
 	if m.Phase == metadata.NotMigrating {
 		return st, nil
 	}
@@ -66,7 +66,7 @@ func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationS
 		a.Node.Problem = cmp.Or(a.Error, a.Node.Problem)
 		st.Nodes = append(st.Nodes, a.Node)
 	}
-	slices.SortFunc(st.Nodes, func(a, b admin.MigrationNode) int { return cmp.Compare(a.Address, b.Address) })
+	slices.SortFunc(st.Nodes, func(a, b operations.MigrationNode) int { return cmp.Compare(a.Address, b.Address) })
 	for _, mark := range m.Copied {
 		st.KeyOnly += mark.KeyOnly
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
@@ -21,9 +21,9 @@ import (
 const defaultRate = 24 << 20
 
 // Step carries out a command of the operator.
-func (s *Service) Step(ctx context.Context, a admin.MigrationStep) (res admin.MigrationResult, err error) {
+func (s *Service) Step(ctx context.Context, a operations.MigrationStep) (res operations.MigrationResult, err error) {
 	if len(a.Tables) > 0 && !a.FromSnapshots {
-		return res, admin.Argument("--table needs --from-snapshots")
+		return res, operations.Argument("--table needs --from-snapshots")
 	}
 	res.Audited = a.Step == "switch"
 	switch a.Step {
@@ -47,17 +47,17 @@ func (s *Service) Step(ctx context.Context, a admin.MigrationStep) (res admin.Mi
 	case "sent":
 		res.Complete, err = s.noteSent(ctx, a.Sent)
 	default:
-		return res, admin.Argument("unknown step %q", a.Step)
+		return res, operations.Argument("unknown step %q", a.Step)
 	}
 	if err != nil {
-		return res, admin.Refused("%v", err)
+		return res, operations.Refused("%v", err)
 	}
 	return res, nil
 }
 
 // begin starts a migration in the phase Mirroring. If a migration is already under way, begin only replaces the origin's addresses and
 // login.
-func (s *Service) begin(ctx context.Context, a *admin.MigrationStep) (notes []string, err error) {
+func (s *Service) begin(ctx context.Context, a *operations.MigrationStep) (notes []string, err error) {
 	was, login := s.record(), s.node.TimeUUID()
 	first := new(metadata.Migration)
 	if was.Phase == metadata.NotMigrating {
@@ -139,7 +139,7 @@ func (s *Service) whileEmpty(ctx context.Context, keyspaces []string, commit fun
 }
 
 // configure copies into m the options that the operator may give with any step.
-func configure(m *metadata.Migration, a *admin.MigrationStep) {
+func configure(m *metadata.Migration, a *operations.MigrationStep) {
 	if a.Rate != nil {
 		m.Rate = *a.Rate
 	}
@@ -179,7 +179,7 @@ func (s *Service) running() (*run, error) {
 	return nil, cmp.Or(s.starting.get(), errors.New("this node has just started: try again"))
 }
 
-func (s *Service) advance(ctx context.Context, a *admin.MigrationStep) ([]string, error) {
+func (s *Service) advance(ctx context.Context, a *operations.MigrationStep) ([]string, error) {
 	m, from, to := *s.record(), moves[a.Step][0], moves[a.Step][1]
 	if m.Phase == metadata.NotMigrating {
 		return nil, errNone

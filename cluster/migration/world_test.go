@@ -16,9 +16,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration/origin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -255,7 +255,7 @@ func (w *world) start(h *host) *life {
 		return rand.NewPCG(w.seed<<8+uint64(h.self.ID[0]), uint64(time.Since(w.began))).Uint64()
 	}
 	s.process = s.random() | 1
-	s.dial = func([]string, admin.OriginLogin) (source, error) {
+	s.dial = func([]string, operations.OriginLogin) (source, error) {
 		err := cmp.Or(backoff.Sleep(l.ctx, w.dialTime), l.do(l.ctx, toOrigin, "dial", func() error { return nil }))
 		return &session{l: l, sent: origin.Sent{Writes: map[string]int64{}}}, err
 	}
@@ -278,15 +278,15 @@ func (h *host) crash() {
 // Wall implements clock.
 func (l *life) Wall() time.Time { return l.w.now().Add(time.Duration(l.skew.Load())) }
 
-func (l *life) Timestamp() int64                   { return l.Wall().UnixMicro() }
-func (l *life) Schema() *schema.Snapshot           { return l.w.log.Load().Schema }
-func (l *life) Partitioner() token.Partitioner     { return token.Murmur3{} }
-func (l *life) Timeouts() cql.Timeouts             { return cql.Timeouts{}.WithDefaults() }
-func (l *life) LatestExpiry() int64                { return row.LastExpiry }
-func (l *life) PendingHints() []admin.PendingHints { return nil }
-func (l *life) Self() *ring.Node                   { return l.self }
-func (l *life) CheckBatchLog(time.Duration) error  { return nil }
-func (l *life) Leaves() bool                       { return false }
+func (l *life) Timestamp() int64                        { return l.Wall().UnixMicro() }
+func (l *life) Schema() *schema.Snapshot                { return l.w.log.Load().Schema }
+func (l *life) Partitioner() token.Partitioner          { return token.Murmur3{} }
+func (l *life) Timeouts() cql.Timeouts                  { return cql.Timeouts{}.WithDefaults() }
+func (l *life) LatestExpiry() int64                     { return row.LastExpiry }
+func (l *life) PendingHints() []operations.PendingHints { return nil }
+func (l *life) Self() *ring.Node                        { return l.self }
+func (l *life) CheckBatchLog(time.Duration) error       { return nil }
+func (l *life) Leaves() bool                            { return false }
 
 func (l *life) Bar(context.Context, []string, time.Duration) error { return nil }
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/admin/report"
-	"github.com/helenusdb/helenus/cluster/admin/system"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/peers/gossip"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
@@ -209,7 +209,7 @@ func TestJoinerWithSlowClock(t *testing.T) {
 		s.awaitUp()
 		// The rows have no other replica, so the node refuses them until the operator accepts them.
 		harness.Await(t, "the node asks for a scrub", func() bool { return strings.Contains(strings.Join(n.Refills.Filler.Waits(), ""), "nodetool scrub k,") })
-		s.must(errorOf(n.Tables.Scrub(t.Context(), admin.ScrubArguments{}, []*schema.Table{s.table})))
+		s.must(errorOf(n.Tables.Scrub(t.Context(), operations.ScrubArguments{}, []*schema.Table{s.table})))
 		s.awaitWhole(n)
 		s.expectRows(n, cql.All, fewKeys)
 	})
@@ -258,7 +258,7 @@ func TestCopyWithRowsOfFastClock(t *testing.T) {
 			deleted := time.Now().Unix()
 			harness.Await(t, "the tombstones are old enough", func() bool {
 				time.Sleep(200 * time.Millisecond)
-				s.repair(admin.RepairOptions{Full: true}, "successfully")
+				s.repair(operations.RepairOptions{Full: true}, "successfully")
 				from := s.nodes[0].retention.PurgeLimit(s.nodes[0].Schema().ByID.At(s.table.ID)).Earliest()
 				return from > deleted+1
 			})
@@ -307,14 +307,14 @@ func TestBareJoinerGetsBallots(t *testing.T) {
 		harness.Await(t, "the node has noticed its clock", func() bool { return time.Until(time.UnixMicro(s.nodes[0].clock.Timestamp())) > time.Hour })
 		s.insertIf(s.nodes[0])
 		s.set(0, s.nodes[0])
-		s.repair(admin.RepairOptions{Full: true}, "successfully")
+		s.repair(operations.RepairOptions{Full: true}, "successfully")
 		usual := s.adjust
 		s.adjust = func(o *Options) { usual(o); o.Peers.JoinWithoutData = true }
 		s.add()
 		s.add()
 		s.awaitUp()
 		for _, n := range s.nodes[3:] {
-			if text, err := repaired(t, n, admin.RepairOptions{Names: admin.Names{Keyspace: "k"}, Full: true}); !strings.Contains(text, "successfully") {
+			if text, err := repaired(t, n, operations.RepairOptions{Names: operations.Names{Keyspace: "k"}, Full: true}); !strings.Contains(text, "successfully") {
 				t.Fatal(text, err)
 			}
 			for k := range fewKeys {
@@ -406,7 +406,7 @@ func TestRepairAfterTruncate(t *testing.T) {
 			_, err := s.read(s.nodes[0], 0, cql.All)
 			return err == nil && localValue(t, s.nodes[2], s.table, keyOf(0)) == 1
 		})
-		s.repair(admin.RepairOptions{Full: true}, "successfully")
+		s.repair(operations.RepairOptions{Full: true}, "successfully")
 		s.expect(0, 2, 1, s.nodes...)
 	})
 }
@@ -459,7 +459,7 @@ func TestRepairUnderFastClock(t *testing.T) {
 		s := newSkewed(t, withoutHints, 3, offsets...)
 		grace(t, s.nodes[0], s.table, 1)
 		s.put(0, 1, 1, s.nodes...)
-		s.repair(admin.RepairOptions{Full: true}, "successfully")
+		s.repair(operations.RepairOptions{Full: true}, "successfully")
 		s.set(0, s.nodes...)
 		for _, n := range s.nodes {
 			n.Clocks.AcceptClock()
@@ -515,7 +515,7 @@ func TestFastClockDropsNothing(t *testing.T) {
 					t.Error("the row has not expired by the wall clock")
 				}
 				it.Close()
-				s.repair(admin.RepairOptions{Full: true}, "successfully")
+				s.repair(operations.RepairOptions{Full: true}, "successfully")
 				s.compact(s.nodes...)
 				s.set(0, s.nodes...)
 				s.expect(0, 2, 1, s.nodes...)

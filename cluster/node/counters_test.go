@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -134,7 +134,7 @@ func TestCounterIDs(t *testing.T) {
 		}},
 		"a damaged SSTable": {4, func(c *counting, n *Node) {
 			c.spoil(n.opts.FS, c.flushed(n, c.counters, sstable.CompData))
-			_ = n.Tables.VerifyTables(c.t.Context(), admin.Verify{}, []*schema.Table{c.counters})
+			_ = n.Tables.VerifyTables(c.t.Context(), operations.Verify{}, []*schema.Table{c.counters})
 			c.awaitWhole(n)
 		}},
 		"ranges that return with a copy": {3, func(c *counting, _ *Node) {

@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/smallfile"
@@ -22,7 +22,7 @@ func (d *dataDisks) markAway() error {
 	for _, dir := range d.emptied {
 		d.opts.Log.Warn("New SSTables go into the empty data directory. If you mount its old disk again, copy them onto that disk first",
 			slog.String("directory", dir))
-		err := errors.Join(d.plain.MkdirAll(dir), vfs.WriteFile(d.plain, path.Join(dir, admin.AwayMark), nil), disks.LabelStandIn(d.plain, dir))
+		err := errors.Join(d.plain.MkdirAll(dir), vfs.WriteFile(d.plain, path.Join(dir, operations.AwayMark), nil), disks.LabelStandIn(d.plain, dir))
 		if err != nil {
 			return err
 		}
@@ -33,7 +33,7 @@ func (d *dataDisks) markAway() error {
 // away returns the additional data directories whose disks have failed or are not mounted.
 func (d *dataDisks) away() []string {
 	return sliceutil.Filter(d.opts.Disks.More, func(dir string) bool {
-		return !slices.Contains(d.Dirs(), dir) || !vfs.Exists(d.plain, smallfile.Format.Path(dir)) || vfs.Exists(d.plain, path.Join(dir, admin.AwayMark))
+		return !slices.Contains(d.Dirs(), dir) || !vfs.Exists(d.plain, smallfile.Format.Path(dir)) || vfs.Exists(d.plain, path.Join(dir, operations.AwayMark))
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -196,14 +196,14 @@ func TestFarRepair(t *testing.T) {
 		n, late := c.nodes[0], c.nodes[1]
 		repair := func(full bool) func() {
 			return func() {
-				if _, err := repaired(t, n, admin.RepairOptions{Names: admin.Names{Keyspace: "k"}, Full: full}); err != "" {
+				if _, err := repaired(t, n, operations.RepairOptions{Names: operations.Names{Keyspace: "k"}, Full: full}); err != "" {
 					t.Error(err)
 				}
 			}
 		}
 		c.within("a repair of empty tables, with new connections", 15, 0, repair(false))
 		c.fill(slices.Delete(slices.Clone(c.nodes), 1, 2), *farRows)
-		crossed := c.within("a rebuild at 10 MB/s", 30, 100*time.Nanosecond, func() { c.must(late.Members.Rebuild(t.Context(), admin.RebuildOptions{DataCenter: "dc1"})) })
+		crossed := c.within("a rebuild at 10 MB/s", 30, 100*time.Nanosecond, func() { c.must(late.Members.Rebuild(t.Context(), operations.RebuildOptions{DataCenter: "dc1"})) })
 		if c.expect(late, *farRows); crossed[1] > *farRows*200 {
 			t.Errorf("the rebuild has fetched %d bytes", crossed[1])
 		}

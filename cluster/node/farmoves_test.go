@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
@@ -96,7 +96,7 @@ func movesOn(t *testing.T, nodes, tokens int) {
 	// A survey goes to each pair of other replicas. A rebuild also fetches each range that has rows.
 	first, pairs := c.nodes[0], (nodes-1)*(nodes-2)/2
 	trips, each := 90+nodes/2, 70*nodes
-	c.costs("rebuild", 25, 20*nodes+4*pairs+rows, func() { c.must(first.Members.Rebuild(ctx, admin.RebuildOptions{})) })
+	c.costs("rebuild", 25, 20*nodes+4*pairs+rows, func() { c.must(first.Members.Rebuild(ctx, operations.RebuildOptions{})) })
 	c.expect(first, rows)
 	if tokens == 1 {
 		c.costs("move", 60, 20*nodes, func() { c.must(first.Members.Move(ctx, fmt.Sprint(int64(random.Uint64())))) })
@@ -104,7 +104,7 @@ func movesOn(t *testing.T, nodes, tokens int) {
 		return
 	}
 	c.costs("repair", 20, 20*nodes+2*pairs, func() {
-		if _, err := repaired(t, first, admin.RepairOptions{Names: admin.Names{Keyspace: "k"}}); err != "" {
+		if _, err := repaired(t, first, operations.RepairOptions{Names: operations.Names{Keyspace: "k"}}); err != "" {
 			t.Error(err)
 		}
 	})

@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/messaging/loop"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration/foreign"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cluster/tables/atrest"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -210,7 +210,7 @@ func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, ho
 		return fmt.Errorf("%s: %w", b.setting, err)
 	}
 	names = slices.DeleteFunc(names, func(n string) bool {
-		return n == "lost+found" || n == smallfile.Format.Name || n == smallfile.Format.Name+".new" || n == smallfile.Home.Name || n == admin.AwayMark ||
+		return n == "lost+found" || n == smallfile.Format.Name || n == smallfile.Format.Name+".new" || n == smallfile.Home.Name || n == operations.AwayMark ||
 			disks.IsLabel(n) || vfs.IsClutter(n)
 	})
 	switch own := slices.IndexFunc(names, func(n string) bool { return !b.own.MatchString(n) }) < 0; {

@@ -10,10 +10,10 @@ import (
 	"log/slog"
 	"path"
 
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"

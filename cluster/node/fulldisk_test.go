@@ -13,9 +13,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
-	"github.com/helenusdb/helenus/cluster/topology/stream"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
@@ -223,7 +222,7 @@ func TestJoinGoesOnWhenThereIsRoom(t *testing.T) {
 		entered := make(chan error, 1)
 		go func() { entered <- joiner.Members.EnterRing(t.Context()) }()
 		harness.Await(t, "the joiner has no room for a stream", func() bool {
-			return slices.ContainsFunc(joiner.Members.Data.Streams.Sessions(), func(p stream.Progress) bool { return strings.Contains(p.Failure, "room") })
+			return slices.ContainsFunc(joiner.Members.Data.Streams.Sessions(), func(p operations.StreamProgress) bool { return strings.Contains(p.Failure, "room") })
 		})
 		disk.SetCapacity(0)
 		harness.Await(t, "the join ends", func() bool { return len(entered) > 0 })
@@ -262,7 +261,7 @@ func (d *diverging) expectSnapshot(n *Node, prefix string) {
 	if err != nil || len(list) != 1 || !strings.HasPrefix(list[0].Tag, prefix) || list[0].Size == list[0].True-list[0].Tables {
 		d.t.Fatalf("snapshots: %+v, %v", list, err)
 	}
-	d.must(n.Tables.ClearSnapshots(func(*admin.Snapshot) bool { return true }))
+	d.must(n.Tables.ClearSnapshots(func(*operations.Snapshot) bool { return true }))
 }
 
 // TestMakingRoom starts, truncates, drops and clears snapshots on a disk without a free byte.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/topology/handover"
 	"github.com/helenusdb/helenus/cql"
@@ -112,7 +112,7 @@ func TestUnrecordedHandOver(t *testing.T) {
 					}
 				}
 				d.must(auditAsUpgraded(t.Context(), n))
-				cleanup := func(a admin.CleanupArguments, doubtful bool) {
+				cleanup := func(a operations.CleanupArguments, doubtful bool) {
 					warning, err := n.Tables.Cleanup(t.Context(), a, []*schema.Table{d.table})
 					d.must(err)
 					var held, served int64
@@ -123,8 +123,8 @@ func TestUnrecordedHandOver(t *testing.T) {
 						t.Fatalf("%+v: of %d rows, the node holds %d and the cluster serves %d: %s", a, keys, held, served, warning)
 					}
 				}
-				cleanup(admin.CleanupArguments{}, c.doubtful)
-				cleanup(admin.CleanupArguments{DeliverOwed: true}, false)
+				cleanup(operations.CleanupArguments{}, c.doubtful)
+				cleanup(operations.CleanupArguments{DeliverOwed: true}, false)
 			})
 		})
 	}
@@ -322,7 +322,7 @@ func TestCleanupBesideDownOwner(t *testing.T) {
 			s.kill(down)
 			s.awaitDown(down)
 			for range 2 {
-				s.must(errorOf(n.Tables.Cleanup(t.Context(), admin.CleanupArguments{}, []*schema.Table{s.table})))
+				s.must(errorOf(n.Tables.Cleanup(t.Context(), operations.CleanupArguments{}, []*schema.Table{s.table})))
 			}
 			if list, err := n.Tables.ListSnapshots(); err != nil || len(list) != want {
 				t.Errorf("with %d replicas, the snapshots are %v: %v", copies, list, err)
@@ -347,7 +347,7 @@ func TestSnapshotOfFailingCleanup(t *testing.T) {
 		s.awaitDown(down)
 		clean := func(fails bool) {
 			t.Helper()
-			_, failure := n.Tables.Cleanup(t.Context(), admin.CleanupArguments{}, []*schema.Table{s.table})
+			_, failure := n.Tables.Cleanup(t.Context(), operations.CleanupArguments{}, []*schema.Table{s.table})
 			if list, err := n.Tables.ListSnapshots(); err != nil || len(list) != 1 || (failure != nil) != fails {
 				t.Errorf("the cleanup ends with %v, and the snapshots are %v: %v", failure, list, err)
 			}

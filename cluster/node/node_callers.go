@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cluster/peers/gossip/gossippart"
 	"github.com/helenusdb/helenus/cluster/requests/clients"
@@ -70,7 +71,7 @@ func (n *Node) AdminParts() admin.Parts {
 	tables := struct {
 		*tableops.Service
 		*localdata.Store
-		admin.Schemer
+		operations.Schemer
 	}{n.Tables, n.store, n.view}
 	return admin.Parts{
 		admin.Archiver(struct {
@@ -97,22 +98,22 @@ func (n *Node) AdminParts() admin.Parts {
 		admin.Mover(n.Members),
 		admin.Repairer(struct {
 			*repairpart.Service
-			admin.Schemer
+			operations.Schemer
 		}{n.Repairs, n.view}),
 		admin.Reporter(struct {
 			*report.Reporter
 			*localdata.Store
-			admin.Schemer
+			operations.Schemer
 		}{n.Reporter, n.store, n.view}),
 		admin.Ringer(struct {
 			*report.Reporter
 			*gossippart.Gossiper
 			*tableops.Service
-			admin.Schemer
+			operations.Schemer
 		}{n.Reporter, n.Gossiper, n.Tables, n.view}),
 		admin.Sampler(struct {
 			*sampling.Service
-			admin.Schemer
+			operations.Schemer
 		}{n.Sampling, n.view}),
 		admin.Snapshotter(tables),
 		admin.Switches(struct {
@@ -124,7 +125,7 @@ func (n *Node) AdminParts() admin.Parts {
 		admin.Tuner(n.Settings),
 		admin.ViewChecker(struct {
 			*viewcheck.Checker
-			admin.Schemer
+			operations.Schemer
 		}{n.ViewChecks, n.view}),
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"

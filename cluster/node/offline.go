@@ -6,8 +6,8 @@ import (
 	"io"
 	"path"
 
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"

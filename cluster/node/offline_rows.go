@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"

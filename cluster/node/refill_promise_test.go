@@ -14,12 +14,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill/refillpart"
 	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/topology/mover"
@@ -74,7 +74,7 @@ var interludes = map[string]func(*lossStory){
 	},
 	"repaired restore": func(s *lossStory) {
 		s.restoreEmpty(s.witnesses()[0])
-		s.repair(admin.RepairOptions{Full: true}, "successfully")
+		s.repair(operations.RepairOptions{Full: true}, "successfully")
 	},
 	"new witnesses": func(s *lossStory) {
 		for _, n := range s.witnesses() {
@@ -201,7 +201,7 @@ func (s *lossStory) deleteAndPurge() (old int64) {
 	s.apply(s.cell(onAll, 7, old), s.nodes...)
 	outlive := func() {
 		s.jump(11 * day)
-		s.repair(admin.RepairOptions{Full: true}, "successfully")
+		s.repair(operations.RepairOptions{Full: true}, "successfully")
 	}
 	for _, k := range s.random.Perm(unpurged)[:1+s.random.IntN(unpurged)] {
 		s.apply(s.cell(k, 1, s.nextStamp()), s.nodes...)
@@ -330,7 +330,7 @@ func (s *lossStory) damage() {
 	}
 	n = s.revive(n, disk)
 	harness.Await(s.t, "the files are replaced", func() bool {
-		return n.Tables.VerifyTables(s.t.Context(), admin.Verify{}, []*schema.Table{s.table}) == nil && len(n.engine.Damaged()) == 0
+		return n.Tables.VerifyTables(s.t.Context(), operations.Verify{}, []*schema.Table{s.table}) == nil && len(n.engine.Damaged()) == 0
 	})
 	switch s.doubt {
 	case "dead witness":
@@ -384,7 +384,7 @@ func (s *lossStory) judge() {
 		s.want(true, loneNew)
 	}
 	for _, x := range snapshots {
-		s.must(errorOf(n.Tables.Import(s.t.Context(), admin.Import{Directories: []string{x.Dir}}, s.table)))
+		s.must(errorOf(n.Tables.Import(s.t.Context(), operations.Import{Directories: []string{x.Dir}}, s.table)))
 	}
 	s.want(true, loneOld, loneNew)
 }
@@ -414,7 +414,7 @@ func TestTimestampsCostNothing(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
 		m := newMonths(t, 1)
-		m.repair(admin.RepairOptions{Full: true}, "successfully")
+		m.repair(operations.RepairOptions{Full: true}, "successfully")
 		time.Sleep(time.Minute)
 		n := m.nodes[1]
 		sstables := func() (count int) {

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -83,7 +83,7 @@ func (d *diverging) read(n *Node, k int, cl cql.Consistency) (v int64, err error
 
 func (d *diverging) verify(n *Node) {
 	d.t.Helper()
-	if n.Tables.VerifyTables(d.t.Context(), admin.Verify{}, []*schema.Table{d.table}) == nil {
+	if n.Tables.VerifyTables(d.t.Context(), operations.Verify{}, []*schema.Table{d.table}) == nil {
 		d.t.Fatal("the damage is not found")
 	}
 }
@@ -111,7 +111,7 @@ func TestDamageIsRepaired(t *testing.T) {
 			return n
 		},
 		"repair": func(d *diverging, n *Node) *Node {
-			d.repair(admin.RepairOptions{Full: true}, "successfully")
+			d.repair(operations.RepairOptions{Full: true}, "successfully")
 			return n
 		},
 		"stream": func(d *diverging, n *Node) *Node {
@@ -200,7 +200,7 @@ func TestLostTombstones(t *testing.T) {
 		d.flushed(b, d.table, sstable.CompData)
 		d.put(0, manyKeys, 0, a, b, c)
 		file := d.flushed(b, d.table, sstable.CompData)
-		d.repair(admin.RepairOptions{Full: true}, "successfully")
+		d.repair(operations.RepairOptions{Full: true}, "successfully")
 		d.compacted(a, 0, 0)
 		d.compacted(c, 0, 0)
 		for k := manyKeys; k < 2*manyKeys; k++ { // written at ONE just now
@@ -209,7 +209,7 @@ func TestLostTombstones(t *testing.T) {
 		d.spoil(b.opts.FS, file)
 		d.verify(b)
 		d.awaitWhole(b)
-		d.repair(admin.RepairOptions{Full: true}, "successfully")
+		d.repair(operations.RepairOptions{Full: true}, "successfully")
 		for k := range manyKeys {
 			if v, err := d.read(a, k, cql.All); v != 0 || err != nil {
 				t.Fatalf("key %d is back: %d, %v", k, v, err)
@@ -261,7 +261,7 @@ func TestDamageWithOneReplica(t *testing.T) {
 		if lost == 0 || lost > keys/4 || missing > 0 {
 			t.Errorf("%d reads fail, and %d miss their row", lost, missing)
 		}
-		d.must(errorOf(b.Tables.Scrub(t.Context(), admin.ScrubArguments{}, []*schema.Table{d.table})))
+		d.must(errorOf(b.Tables.Scrub(t.Context(), operations.ScrubArguments{}, []*schema.Table{d.table})))
 		if failed, missing := count(); failed > 0 || missing > lost {
 			t.Errorf("after the scrub %d reads fail, and %d miss their row", failed, missing)
 		}

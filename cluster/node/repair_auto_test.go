@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -32,7 +32,7 @@ func grace(t *testing.T, n *Node, table *schema.Table, seconds int32) {
 }
 
 // scheduled returns the schedules of nodes.
-func scheduled(t *testing.T, nodes []*Node) (parts []admin.ScheduledRepair) {
+func scheduled(t *testing.T, nodes []*Node) (parts []operations.ScheduledRepair) {
 	t.Helper()
 	for _, n := range nodes {
 		s, err := n.Repairs.RepairSchedule(t.Context())
@@ -101,7 +101,7 @@ func TestScheduleAfterRestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		grace(t, n, table, 200) // the next round is far away
-		var before []admin.ScheduledRepair
+		var before []operations.ScheduledRepair
 		harness.Await(t, "ranges are repaired", func() bool {
 			before = nil
 			for _, p := range scheduled(t, g.nodes[:1]) {
@@ -118,7 +118,7 @@ func TestScheduleAfterRestart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var after admin.RepairSchedule
+		var after operations.RepairSchedule
 		harness.Await(t, "the schedule is there again", func() bool {
 			after, err = again.Repairs.RepairSchedule(t.Context())
 			return err == nil && len(after.Parts) > 0
@@ -196,7 +196,7 @@ func TestScheduledGivesWay(t *testing.T) {
 			t.Fatal("it is nobody's turn")
 		}
 		harness.Await(t, "it has begun", func() bool { return len(n.Repairs.Repairs()) == 1 })
-		if text, err := repaired(t, n, admin.RepairOptions{Names: admin.Names{Keyspace: "k"}}); err != "" {
+		if text, err := repaired(t, n, operations.RepairOptions{Names: operations.Names{Keyspace: "k"}}); err != "" {
 			t.Errorf("%s\n%s", text, err)
 		}
 		select {

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/cql/unsynced"
@@ -368,7 +368,7 @@ func (m *months) restore() {
 			}()
 		})
 	})
-	m.repair(admin.RepairOptions{Full: true}, "successfully")
+	m.repair(operations.RepairOptions{Full: true}, "successfully")
 	load()
 	m.model = b.model.clone()
 	m.excuse()
@@ -421,7 +421,7 @@ func (m *months) round() {
 	if kind := m.random.IntN(8); kind < 2 {
 		full := kind == 0
 		m.note("repair, full: %t", full)
-		m.repair(admin.RepairOptions{Full: full}, "successfully")
+		m.repair(operations.RepairOptions{Full: full}, "successfully")
 	} else {
 		m.note("scheduled repair")
 		for _, n := range m.nodes {
@@ -467,7 +467,7 @@ func TestTimeOffCounts(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
 		m := newMonths(t, 1)
-		m.repair(admin.RepairOptions{Full: true}, "successfully")
+		m.repair(operations.RepairOptions{Full: true}, "successfully")
 		unscheduled := m.adjust
 		m.adjust = func(o *Options) {
 			unscheduled(o)
@@ -475,9 +475,9 @@ func TestTimeOffCounts(t *testing.T) {
 			m.must(vfs.WriteFile(o.FS, path.Join(o.Dir, repairpart.PausedMark), nil))
 		}
 		m.switchOffWith(2 * time.Minute) // that node schedules its ranges before its peers tell it how long it was off
-		var parts []admin.ScheduledRepair
+		var parts []operations.ScheduledRepair
 		harness.Await(t, "all ranges are scheduled", func() bool {
-			parts = sliceutil.Filter(scheduled(t, m.nodes), func(p admin.ScheduledRepair) bool { return p.Keyspace == "k" })
+			parts = sliceutil.Filter(scheduled(t, m.nodes), func(p operations.ScheduledRepair) bool { return p.Keyspace == "k" })
 			return len(parts) == 3
 		})
 		for _, p := range parts {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -28,7 +28,7 @@ func TestLossIsNotRepaired(t *testing.T) {
 			}
 		}
 		m.put(0, 10, 1, m.nodes...)
-		m.repair(admin.RepairOptions{Full: true}, "successfully")
+		m.repair(operations.RepairOptions{Full: true}, "successfully")
 		expect("a repair", true)
 		lost := m.files(n)[0] + sstable.CompData
 		disk := m.stop(n)
@@ -40,7 +40,7 @@ func TestLossIsNotRepaired(t *testing.T) {
 		n = m.resume(n, m.stop(n))
 		m.awaitUp()
 		expect("a restart", false)
-		m.repair(admin.RepairOptions{}, "successfully")
+		m.repair(operations.RepairOptions{}, "successfully")
 		expect("the next repair", true)
 	})
 }
@@ -51,13 +51,13 @@ func TestImportIsNotRepaired(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		m := newMonths(t, 1)
 		m.put(100, 110, 1, m.nodes...)
-		m.repair(admin.RepairOptions{}, "successfully")
+		m.repair(operations.RepairOptions{}, "successfully")
 		m.compact(m.nodes...) // it writes the mark into the file
 		b := m.backup()
 		m.must(m.nodes[0].Truncator.Truncate(t.Context(), m.table))
 		_, err := m.nodes[1].engine.Transfers().ImportFolder(t.Context(), m.table.ID, b.dir, transfer.ImportOptions{KeepRepaired: true})
 		m.must(err)
-		m.repair(admin.RepairOptions{}, "successfully")
+		m.repair(operations.RepairOptions{}, "successfully")
 		m.expect(100, 110, 1, m.nodes...)
 	})
 }
@@ -80,13 +80,13 @@ func TestIncrementalAfterEarlyPurge(t *testing.T) {
 		harness.Bubble(t, func(t *testing.T) {
 			m := newMonths(t, 1)
 			m.put(0, 1, 1, m.nodes...)
-			m.repair(admin.RepairOptions{}, "successfully")
+			m.repair(operations.RepairOptions{}, "successfully")
 			m.setGrace(0)
 			m.deleteOn(0, m.nodes[:2]...)
 			m.jump(time.Hour)
 			m.purgeRepaired(m.nodes[:2]...)
 			m.setGrace(laterGrace)
-			m.repair(admin.RepairOptions{}, "successfully")
+			m.repair(operations.RepairOptions{}, "successfully")
 			if a, b := m.values(m.nodes[0]), m.values(m.nodes[2]); !slices.Equal(a, b) {
 				t.Errorf("with a grace of %d, the replicas differ after a repair: %v, %v", laterGrace, a, b)
 			}
@@ -112,7 +112,7 @@ func (m *months) lastTombstone(k int) string {
 	m.deleteOn(k, m.nodes...)
 	file := slices.DeleteFunc(m.files(m.nodes[2]), func(f string) bool { return slices.Contains(rows, f) })[0]
 	m.jump(11 * day)
-	m.repair(admin.RepairOptions{Full: true}, "successfully")
+	m.repair(operations.RepairOptions{Full: true}, "successfully")
 	m.compact(m.nodes[:2]...)
 	m.jump(day)
 	return file

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -70,7 +70,7 @@ func (d *diverging) expect(from, to int, v int64, nodes ...*Node) {
 	}
 }
 
-func (d *diverging) repair(o admin.RepairOptions, want string) {
+func (d *diverging) repair(o operations.RepairOptions, want string) {
 	d.t.Helper()
 	o.Keyspace = "k"
 	if text, err := repaired(d.t, d.nodes[0], o); !strings.Contains(text, want) {
@@ -95,25 +95,25 @@ func TestIncrementalRepair(t *testing.T) {
 		d := newDiverging(t, nil)
 		a, b, c := d.nodes[0], d.nodes[1], d.nodes[2]
 		d.put(0, 20_000, 1, a, b)
-		d.repair(admin.RepairOptions{PrimaryRange: true}, "successfully")
+		d.repair(operations.RepairOptions{PrimaryRange: true}, "successfully")
 		d.compacted(b, 1, 1)
-		d.repair(admin.RepairOptions{}, "successfully")
+		d.repair(operations.RepairOptions{}, "successfully")
 		d.compacted(b, 1, 0)
 		d.expect(0, 20_000, 1, c)
 		// c has unrepaired rows that the others have as repaired. That is no difference.
-		d.repair(admin.RepairOptions{Preview: true}, "was in sync")
-		d.repair(admin.RepairOptions{}, "successfully")
+		d.repair(operations.RepairOptions{Preview: true}, "was in sync")
+		d.repair(operations.RepairOptions{}, "successfully")
 		d.put(5, 9, 2, c)
-		d.repair(admin.RepairOptions{Validate: true}, "Repaired data is in sync")
-		d.repair(admin.RepairOptions{}, "successfully")
+		d.repair(operations.RepairOptions{Validate: true}, "Repaired data is in sync")
+		d.repair(operations.RepairOptions{}, "successfully")
 		d.expect(5, 9, 2, a, b)
-		d.repair(admin.RepairOptions{}, "successfully")
+		d.repair(operations.RepairOptions{}, "successfully")
 
 		d.must(c.engine.Truncate(d.table.ID, nil)) // a lost disk
-		d.repair(admin.RepairOptions{Preview: true}, "was in sync")
+		d.repair(operations.RepairOptions{Preview: true}, "was in sync")
 		r := a.view.State().Topology.Ranges()[1]
-		d.repair(admin.RepairOptions{Validate: true, Start: token.Murmur3{}.Format(r.Start), End: token.Murmur3{}.Format(r.End)}, "inconsistent")
-		d.repair(admin.RepairOptions{Full: true}, "successfully")
+		d.repair(operations.RepairOptions{Validate: true, Start: token.Murmur3{}.Format(r.Start), End: token.Murmur3{}.Format(r.End)}, "inconsistent")
+		d.repair(operations.RepairOptions{Full: true}, "successfully")
 		d.expect(9, 20_000, 1, c)
 	})
 }
@@ -131,10 +131,10 @@ func TestPurgeAfterRepair(t *testing.T) {
 		if v := valueAt(t, c, d.table, keyOf(1), cql.Quorum); v != 0 {
 			t.Errorf("a deleted row is back: %d", v)
 		}
-		d.repair(admin.RepairOptions{Full: true, Hosts: []string{a.self.Internode.String(), b.self.Internode.String()}}, "successfully")
-		d.repair(admin.RepairOptions{Full: true, PrimaryRange: true}, "successfully")
+		d.repair(operations.RepairOptions{Full: true, Hosts: []string{a.self.Internode.String(), b.self.Internode.String()}}, "successfully")
+		d.repair(operations.RepairOptions{Full: true, PrimaryRange: true}, "successfully")
 		d.compacted(b, 0, 1)
-		d.repair(admin.RepairOptions{Full: true}, "successfully")
+		d.repair(operations.RepairOptions{Full: true}, "successfully")
 		d.must(b.engine.Sync())
 		_, err := d.start(t.Context(), b.self.Internode, d.kill(b))
 		d.must(err)
@@ -186,7 +186,7 @@ func TestPaxosRepair(t *testing.T) {
 		})
 		d.must(err)
 		d.put(2, 3, 1, d.nodes[0])
-		d.repair(admin.RepairOptions{PaxosOnly: true}, "successfully")
+		d.repair(operations.RepairOptions{PaxosOnly: true}, "successfully")
 		d.expect(1, 2, 7, d.nodes...)
 		d.expect(2, 3, 0, d.nodes[1:]...)
 	})
@@ -199,13 +199,13 @@ func TestRebuild(t *testing.T) {
 		a, b, c := d.nodes[0], d.nodes[1], d.nodes[2]
 		d.put(0, 100, 1, a)
 		d.put(100, 200, 1, b)
-		d.must(c.Members.Rebuild(t.Context(), admin.RebuildOptions{Keyspace: "k", Tokens: "(5,-5], (-5,5]", Sources: []string{a.self.Internode.String()}}))
+		d.must(c.Members.Rebuild(t.Context(), operations.RebuildOptions{Keyspace: "k", Tokens: "(5,-5], (-5,5]", Sources: []string{a.self.Internode.String()}}))
 		d.expect(0, 100, 1, c)
 		d.expect(100, 200, 0, c)
-		d.must(c.Members.Rebuild(t.Context(), admin.RebuildOptions{DataCenter: "datacenter1"}))
+		d.must(c.Members.Rebuild(t.Context(), operations.RebuildOptions{DataCenter: "datacenter1"}))
 		d.expect(100, 200, 1, c)
 		d.expect(100, 200, 0, a)
-		for want, o := range map[string]admin.RebuildOptions{
+		for want, o := range map[string]operations.RebuildOptions{
 			"not a valid datacenter": {DataCenter: "x"}, "sufficient sources": {ExcludeLocalDC: true}, "Unexpected string": {Keyspace: "k", Tokens: "1,2"},
 		} {
 			if err := c.Members.Rebuild(t.Context(), o); err == nil || !strings.Contains(err.Error(), want) {

@@ -8,14 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // repaired runs a repair and returns its output.
-func repaired(t *testing.T, n *Node, o admin.RepairOptions) (text string, err string) {
+func repaired(t *testing.T, n *Node, o operations.RepairOptions) (text string, err string) {
 	t.Helper()
 	var tables []*schema.Table
 	for _, x := range n.Schema().Keyspaces.At(o.Keyspace).Tables.All() {
@@ -46,7 +46,7 @@ func TestRepairOptions(t *testing.T) {
 		nodes := openRing(t, 3)
 		table := testKeyspace(t, nodes[0], 3)
 		n := nodes[0]
-		names := admin.Names{Keyspace: "k"}
+		names := operations.Names{Keyspace: "k"}
 		for i := range 100 {
 			if err := write(t.Context(), n, table, keyOf(i), []byte{1}, cql.All); err != nil {
 				t.Fatal(err)
@@ -55,30 +55,30 @@ func TestRepairOptions(t *testing.T) {
 		least := n.opts.Partitioner.Format(n.view.State().Topology.Ranges()[1].Start)
 		greatest := n.opts.Partitioner.Format(n.view.State().Topology.Ranges()[1].End)
 		for _, v := range []struct {
-			o    admin.RepairOptions
+			o    operations.RepairOptions
 			text string // a pattern that the output must match
 			err  string // a pattern that the error must match
 		}{
-			{admin.RepairOptions{}, `Starting repair command #\d+ \(\S+\), repairing keyspace k with repair options \(parallelism: parallel, primary range: false, ` +
+			{operations.RepairOptions{}, `Starting repair command #\d+ \(\S+\), repairing keyspace k with repair options \(parallelism: parallel, primary range: false, ` +
 				`incremental: true, job threads: 1, ColumnFamilies: \[\], dataCenters: \[\], hosts: \[\], previewKind: NONE, # of ranges: 48, `, ""},
-			{admin.RepairOptions{}, `\nRepair session \S+ for range \[\(-?\d+,-?\d+\].*\] finished \(progress: 100%\)\n` +
+			{operations.RepairOptions{}, `\nRepair session \S+ for range \[\(-?\d+,-?\d+\].*\] finished \(progress: 100%\)\n` +
 				`Repair completed successfully\nRepair command #\d+ finished in \d+ seconds?\n` +
 				`condition satisfied queried for parent session status and discovered repair completed.\nRepair completed successfully$`, ""},
-			{admin.RepairOptions{PrimaryRange: true}, `# of ranges: 16, `, ""},
-			{admin.RepairOptions{PrimaryRange: true, LocalDC: true}, `dataCenters: \[datacenter1\], hosts: \[\], previewKind: NONE, # of ranges: 16, `, ""},
-			{admin.RepairOptions{Parallelism: "sequential"}, `parallelism: sequential, (.|\n)*successfully$`, ""},
-			{admin.RepairOptions{Parallelism: "dc_parallel", JobThreads: 4}, `parallelism: dc_parallel, .*job threads: 4(.|\n)*successfully$`, ""},
-			{admin.RepairOptions{Preview: true}, `previewKind: UNREPAIRED(.|\n)*Previewed data was in sync$`, ""},
-			{admin.RepairOptions{Start: least, End: greatest}, `# of ranges: 1, (.|\n)*successfully$`, ""},
-			{admin.RepairOptions{Start: "10", End: "5"}, `failed with error Requested range \(10,5\] intersects a local range \(\(.*\]\) but is not fully contained in one; ` +
+			{operations.RepairOptions{PrimaryRange: true}, `# of ranges: 16, `, ""},
+			{operations.RepairOptions{PrimaryRange: true, LocalDC: true}, `dataCenters: \[datacenter1\], hosts: \[\], previewKind: NONE, # of ranges: 16, `, ""},
+			{operations.RepairOptions{Parallelism: "sequential"}, `parallelism: sequential, (.|\n)*successfully$`, ""},
+			{operations.RepairOptions{Parallelism: "dc_parallel", JobThreads: 4}, `parallelism: dc_parallel, .*job threads: 4(.|\n)*successfully$`, ""},
+			{operations.RepairOptions{Preview: true}, `previewKind: UNREPAIRED(.|\n)*Previewed data was in sync$`, ""},
+			{operations.RepairOptions{Start: least, End: greatest}, `# of ranges: 1, (.|\n)*successfully$`, ""},
+			{operations.RepairOptions{Start: "10", End: "5"}, `failed with error Requested range \(10,5\] intersects a local range \(\(.*\]\) but is not fully contained in one; ` +
 				`this would lead to imprecise repair. keyspace: k\nRepair command #\d+ finished with error$`, `^Repair job has failed with the error message: Repair command #`},
-			{admin.RepairOptions{Start: "1"}, "", `Invalid token for Murmur3Partitioner. Got $`},
-			{admin.RepairOptions{JobThreads: 5}, "", `^Too many job threads. Max is 4$`},
-			{admin.RepairOptions{DataCenters: []string{"nope"}}, "", `^the local data center must be part of the repair; requested \[nope\] but DC is datacenter1$`},
-			{admin.RepairOptions{PrimaryRange: true, Hosts: []string{"127.0.0.1"}}, "", `^Primary range repair should be performed on all nodes in the cluster.$`},
-			{admin.RepairOptions{Hosts: []string{"127.0.0.9"}}, `failed with error The current host must be part of the repair\n`, `The current host must be part of the repair`},
-			{admin.RepairOptions{Hosts: []string{n.self.Internode.String()}}, `failed with error Nothing to repair for \(.*\] in k - aborting\n`, `aborting`},
-			{admin.RepairOptions{Hosts: []string{n.self.Internode.String()}, IgnoreUnreplicated: true}, `Repair \S+ skipped: Nothing to repair for \[.*\] in k - unreplicated ` +
+			{operations.RepairOptions{Start: "1"}, "", `Invalid token for Murmur3Partitioner. Got $`},
+			{operations.RepairOptions{JobThreads: 5}, "", `^Too many job threads. Max is 4$`},
+			{operations.RepairOptions{DataCenters: []string{"nope"}}, "", `^the local data center must be part of the repair; requested \[nope\] but DC is datacenter1$`},
+			{operations.RepairOptions{PrimaryRange: true, Hosts: []string{"127.0.0.1"}}, "", `^Primary range repair should be performed on all nodes in the cluster.$`},
+			{operations.RepairOptions{Hosts: []string{"127.0.0.9"}}, `failed with error The current host must be part of the repair\n`, `The current host must be part of the repair`},
+			{operations.RepairOptions{Hosts: []string{n.self.Internode.String()}}, `failed with error Nothing to repair for \(.*\] in k - aborting\n`, `aborting`},
+			{operations.RepairOptions{Hosts: []string{n.self.Internode.String()}, IgnoreUnreplicated: true}, `Repair \S+ skipped: Nothing to repair for \[.*\] in k - unreplicated ` +
 				`keyspace is ignored since repair was called with --ignore-unreplicated-keyspaces\n`, ""},
 		} {
 			v.o.Names = names
@@ -87,7 +87,7 @@ func TestRepairOptions(t *testing.T) {
 				t.Errorf("%+v: %s\nerror: %s", v.o, text, err)
 			}
 		}
-		text, _ := repaired(t, n, admin.RepairOptions{Names: admin.Names{Keyspace: "system"}})
+		text, _ := repaired(t, n, operations.RepairOptions{Names: operations.Names{Keyspace: "system"}})
 		if text != "Replication factor is 1. No repair is needed for keyspace 'system'" {
 			t.Error(text)
 		}
@@ -106,16 +106,16 @@ func TestRepairCancelled(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		id, err := n.Repairs.Repair(admin.RepairOptions{Names: admin.Names{Keyspace: "k"}}, []*schema.Table{table})
+		id, err := n.Repairs.Repair(operations.RepairOptions{Names: operations.Names{Keyspace: "k"}}, []*schema.Table{table})
 		if err != nil {
 			t.Fatal(err)
 		}
-		var list []admin.RepairSession
+		var list []operations.RepairSession
 		harness.Await(t, "the repair has begun", func() bool {
 			list = n.Repairs.Repairs()
 			return len(list) == 1
 		})
-		if _, err := repaired(t, n, admin.RepairOptions{Names: admin.Names{Keyspace: "k"}}); !strings.Contains(err, "k.t is being repaired by "+list[0].ID) {
+		if _, err := repaired(t, n, operations.RepairOptions{Names: operations.Names{Keyspace: "k"}}); !strings.Contains(err, "k.t is being repaired by "+list[0].ID) {
 			t.Errorf("a second repair: %q", err)
 		}
 		if err := n.Repairs.CancelRepair("50000000-0000-1000-8000-000000000000"); err == nil {
@@ -161,7 +161,7 @@ func TestRepairWithoutReplica(t *testing.T) {
 		dead := g.nodes[2]
 		g.kill(dead)
 		harness.Await(t, "the node is seen as down", func() bool { return len(n.view.LivePeers()) == 1 })
-		o := admin.RepairOptions{Names: admin.Names{Keyspace: "k"}}
+		o := operations.RepairOptions{Names: operations.Names{Keyspace: "k"}}
 		if _, err := repaired(t, n, o); !strings.Contains(err, fmt.Sprintf("Endpoint not alive: /%v", dead.self.Internode)) {
 			t.Errorf("%q", err)
 		}

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -96,7 +96,7 @@ func TestOperator(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		var kept []admin.PendingHints
+		var kept []operations.PendingHints
 		harness.Await(t, "there are hints", func() bool { kept = nodes[0].Hints.PendingHints(); return len(kept) == 1 })
 		if h := kept[0]; h.HostID != nodes[2].self.ID.String() || h.Status != "DOWN" || h.Files == 0 || h.DataCenter != "datacenter1" {
 			t.Errorf("%+v", h)

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/topology/stream"
 	"github.com/helenusdb/helenus/cql/tuning"
@@ -91,7 +92,7 @@ func (ss *settingsService) LogLevels() map[string]string {
 func (ss *settingsService) SetLogLevel(logger, level string) error {
 	f := ss.facts().SetLogLevel
 	if f == nil {
-		return admin.Unsupported("the log of this node has no levels")
+		return operations.Unsupported("the log of this node has no levels")
 	}
 	return f(logger, level)
 }

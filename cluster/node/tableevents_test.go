@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -280,7 +280,7 @@ func (d *diverging) purgeAt(keys int, timestamp time.Time) {
 	d.deleteAt(keys, timestamp)
 	harness.Await(d.t, "the tombstones are purged", func() bool {
 		time.Sleep(200 * time.Millisecond)
-		d.repair(admin.RepairOptions{Full: true}, "successfully")
+		d.repair(operations.RepairOptions{Full: true}, "successfully")
 		return all(d.nodes, func(n *Node) bool {
 			d.must(n.engine.Flush(d.t.Context(), d.table.ID), n.engine.Compactions().Major(d.t.Context(), d.table.ID, false))
 			return !n.engine.Holds(d.table.ID)
@@ -453,7 +453,7 @@ func TestOldCopyOfOnlyReplica(t *testing.T) {
 			old = d.stop(b)
 		}
 		b = d.resume(b, old)
-		d.must(errorOf(b.Tables.Scrub(t.Context(), admin.ScrubArguments{}, append(localdata.TablesOf(b.Schema(), "system_auth"), d.table))))
+		d.must(errorOf(b.Tables.Scrub(t.Context(), operations.ScrubArguments{}, append(localdata.TablesOf(b.Schema(), "system_auth"), d.table))))
 		d.awaitWhole(b)
 		harness.Await(t, "all reads work", func() bool { return refused() == 0 })
 	})

@@ -25,68 +25,64 @@ const importedAnywhere = "cql/errorcount cql/tuning cql/unsynced internal/backof
 
 // allowedImports lists which other packages of this module each package may import. A package without a row fails TestImports.
 var allowedImports = map[string]string{
-	".": "cluster/admin cluster/instance cluster/instance/config cluster/instance/keysource storage/vfs",
+	".": "cluster/admin cluster/instance cluster/instance/config cluster/instance/keysource cluster/operations storage/vfs",
 
-	"cluster/admin":         "cluster/ring cql cql/audit cql/certs cql/schema cql/statements cql/token storage/cdc",
-	"cluster/admin/checkup": "cluster/admin cluster/requests/stuck cluster/ring cql cql/guardrail",
+	"cluster/admin":         "cluster/operations cql cql/audit cql/certs cql/schema cql/statements storage/cdc",
 	"cluster/admin/history": "cql cql/statements storage/smallfile storage/vfs",
-	"cluster/admin/metrics": "cluster/admin cql/schema internal/latency storage/table",
-	"cluster/admin/report": "cluster/admin cluster/admin/checkup cluster/admin/history cluster/admin/metrics cluster/admin/system " +
-		"cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs cluster/internal/ringview " +
-		"cluster/messaging cluster/metadata cluster/peers/clock cluster/peers/gossip cluster/requests/stuck cluster/ring " +
-		"cluster/antientropy/tableevents cluster/topology/stream cql cql/schema cql/statements cql/token internal/latency storage storage/cdc " +
-		"storage/compaction storage/disks storage/sstable storage/table storage/vfs",
-	"cluster/admin/largest":  "cluster/admin cql/schema storage/request storage/sstable storage/table",
-	"cluster/admin/sampling": "cluster/admin cql/schema storage/request storage/sampler",
-	"cluster/admin/system": "cluster/admin cluster/peers/gossip cluster/topology/stream cql cql/schema cql/statements cql/token cql/types " +
-		"storage/index/sai storage/compaction storage/request storage/row",
+	"cluster/admin/report": "cluster/admin cluster/admin/history cluster/antientropy/tableevents cluster/internal/internode " +
+		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs cluster/internal/ringview cluster/messaging " +
+		"cluster/metadata cluster/operations cluster/operations/checkup cluster/operations/metrics cluster/operations/stuck " +
+		"cluster/operations/system cluster/peers/clock cluster/peers/gossip cluster/ring cql cql/schema cql/statements cql/token " +
+		"internal/latency storage storage/cdc storage/compaction storage/disks storage/sstable storage/table storage/vfs",
+	"cluster/admin/largest":  "cluster/admin cluster/operations cql/schema storage/request storage/sstable storage/table",
+	"cluster/admin/sampling": "cluster/admin cluster/operations cql/schema storage/request storage/sampler",
 
 	"cluster/antientropy/hint": "cluster/messaging cql/schema storage/format storage/vfs",
-	"cluster/antientropy/hint/hintpart": "cluster/admin cluster/admin/metrics cluster/admin/system cluster/antientropy/hint " +
-		"cluster/internal/internode cluster/messaging/loop cluster/internal/needs cluster/internal/ringview cluster/peers/clock " +
-		"cluster/requests/coordinator cluster/requests/replica cluster/ring cql/schema storage/format storage/vfs",
+	"cluster/antientropy/hint/hintpart": "cluster/antientropy/hint cluster/internal/internode cluster/internal/needs " +
+		"cluster/internal/ringview cluster/messaging/loop cluster/operations cluster/operations/metrics cluster/operations/system " +
+		"cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring cql/schema storage/format storage/vfs",
 	"cluster/antientropy/refill": "cluster/antientropy/repair cluster/requests/coordinator cluster/ring cql/schema cql/token storage " +
 		"storage/compaction storage/request storage/row storage/smallfile storage/vfs",
-	"cluster/antientropy/refill/refillpart": "cluster/admin/checkup cluster/admin/metrics cluster/antientropy/refill " +
+	"cluster/antientropy/refill/refillpart": "cluster/operations/checkup cluster/operations/metrics cluster/antientropy/refill " +
 		"cluster/antientropy/repair/repairpart cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
 		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/coordinator " +
 		"cluster/requests/paxos/ballots cluster/ring cluster/antientropy/tableevents cluster/antientropy/tableevents/peerevents " +
 		"cluster/topology/handover cluster/topology/mover cluster/topology/stream cql/schema cql/token storage storage/compaction " +
 		"storage/row storage/snapshot storage/vfs",
-	"cluster/antientropy/repair": "cluster/messaging cluster/requests/coordinator cluster/requests/stuck cluster/ring cql/schema " +
+	"cluster/antientropy/repair": "cluster/messaging cluster/requests/coordinator cluster/operations/stuck cluster/ring cql/schema " +
 		"cql/token storage/answer storage/merge storage/request storage/row",
 	"cluster/antientropy/repair/autorepair": "cluster/ring cql/schema cql/token storage/compaction storage/merge storage/row",
-	"cluster/antientropy/repair/repairpart": "cluster/admin cluster/admin/checkup cluster/antientropy/repair " +
-		"cluster/antientropy/repair/autorepair cluster/feed cluster/internal/internode cluster/internal/lifetime " +
-		"cluster/internal/localdata cluster/messaging/loop cluster/internal/needs cluster/internal/ringview cluster/messaging " +
-		"cluster/metadata cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring " +
-		"cluster/antientropy/tableevents cql cql/schema cql/token storage storage/arrivals storage/compaction storage/request storage/row " +
-		"storage/table storage/vfs",
+	"cluster/antientropy/repair/repairpart": "cluster/antientropy/repair cluster/antientropy/repair/autorepair " +
+		"cluster/antientropy/tableevents cluster/feed cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
+		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/messaging/loop cluster/metadata cluster/operations " +
+		"cluster/operations/checkup cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring cql " +
+		"cql/schema cql/token storage storage/arrivals storage/compaction storage/request storage/row storage/table storage/vfs",
 
-	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/messaging cluster/metadata cluster/requests/coordinator cluster/ring cql " +
-		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
+	"cluster/feed": "cluster/feed/envelope cluster/messaging cluster/metadata cluster/operations cluster/requests/coordinator " +
+		"cluster/ring cql cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
 	"cluster/feed/envelope": "cql/schema cql/types storage/request storage/row",
-	"cluster/feed/feedpart": "cluster/admin cluster/feed cluster/internal/internode cluster/internal/lifetime cluster/messaging/loop " +
-		"cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/tables/schemachange cluster/peers/clock " +
-		"cluster/peers/health/healthpart cluster/requests/coordinator cluster/ring cluster/topology/membership cql cql/schema cql/token " +
-		"storage storage/format",
+	"cluster/feed/feedpart": "cluster/feed cluster/internal/internode cluster/internal/lifetime cluster/internal/needs " +
+		"cluster/internal/ringview cluster/messaging/loop cluster/metadata cluster/operations cluster/peers/clock " +
+		"cluster/peers/health/healthpart cluster/requests/coordinator cluster/ring cluster/tables/schemachange " +
+		"cluster/topology/membership cql cql/schema cql/token storage storage/format",
 
-	"cluster/instance": "cluster/admin cluster/admin/checkup cluster/admin/history cluster/admin/metrics cluster/admin/report " +
-		"cluster/admin/system cluster/antientropy/hint cluster/feed cluster/feed/feedpart cluster/instance/config cluster/instance/console " +
-		"cluster/instance/insight cluster/instance/keysource cluster/instance/lastbackup cluster/instance/outside cluster/instance/rehearsal " +
-		"cluster/instance/secret cluster/instance/sinks cluster/messaging cluster/messaging/faultnet cluster/metadata cluster/migration " +
-		"cluster/node cluster/peers/seeds cluster/requests/clients cluster/topology/stream cql cql/audit cql/auth cql/certs cql/guardrail " +
-		"cql/intercept cql/schema cql/server cql/statements cql/token cql/wire internal/hugepage internal/latency internal/socket " +
-		"planner/access planner/exec planner/function planner/session storage storage/archive storage/cdc storage/commitlog storage/crypt " +
-		"storage/format storage/reading storage/savedcache storage/sstable storage/vfs",
+	"cluster/instance": "cluster/admin cluster/admin/history cluster/admin/report cluster/antientropy/hint cluster/feed " +
+		"cluster/feed/feedpart cluster/instance/config cluster/instance/console cluster/instance/insight cluster/instance/keysource " +
+		"cluster/instance/lastbackup cluster/instance/outside cluster/instance/rehearsal cluster/instance/secret cluster/instance/sinks " +
+		"cluster/messaging cluster/messaging/faultnet cluster/metadata cluster/migration cluster/node cluster/operations " +
+		"cluster/operations/checkup cluster/operations/metrics cluster/operations/system cluster/peers/seeds cluster/requests/clients " +
+		"cluster/topology/stream cql cql/audit cql/auth cql/certs cql/guardrail cql/intercept cql/schema cql/server cql/statements " +
+		"cql/token cql/wire internal/hugepage internal/latency internal/socket planner/access planner/exec planner/function " +
+		"planner/session storage storage/archive storage/cdc storage/commitlog storage/crypt storage/format storage/reading " +
+		"storage/savedcache storage/sstable storage/vfs",
 	"cluster/instance/config": "cluster/admin/largest cluster/instance/keysource cluster/instance/outside cluster/instance/protections cluster/instance/sinks " +
 		"cluster/node cql cql/audit cql/auth cql/guardrail cql/schema cql/wire internal/textfile storage storage/commitlog storage/vfs",
-	"cluster/instance/console": "cluster/admin cluster/admin/metrics cluster/instance/insight cql cql/client cql/client/remote " +
-		"cql/client/script cql/statements cql/types cql/wire parser/complete planner/session",
-	"cluster/instance/insight": "cluster/admin cluster/admin/history cluster/admin/largest cluster/admin/report cluster/node cql cql/schema cql/server " +
-		"cql/statements parser planner/impact storage/smallfile storage/vfs",
+	"cluster/instance/console": "cluster/admin cluster/instance/insight cluster/operations cluster/operations/metrics cql cql/client " +
+		"cql/client/remote cql/client/script cql/statements cql/types cql/wire parser/complete planner/session",
+	"cluster/instance/insight": "cluster/admin cluster/admin/history cluster/admin/largest cluster/admin/report cluster/node " +
+		"cluster/operations cql cql/schema cql/server cql/statements parser planner/impact storage/smallfile storage/vfs",
 	"cluster/instance/keysource":   "cluster/instance/outside cluster/instance/secret cql/certs storage/crypt",
-	"cluster/instance/lastbackup":  "cluster/admin storage/smallfile storage/vfs",
+	"cluster/instance/lastbackup":  "cluster/admin cluster/operations storage/smallfile storage/vfs",
 	"cluster/instance/localring":   "cluster/instance cluster/instance/config cluster/messaging/faultnet storage/vfs",
 	"cluster/instance/outside":     "",
 	"cluster/instance/protections": "storage/smallfile storage/vfs",
@@ -100,96 +96,97 @@ var allowedImports = map[string]string{
 
 	"cluster/internal/internode": "cluster/messaging cluster/peers/gossip cluster/ring cql",
 	"cluster/internal/lifetime":  "internal/workers",
-	"cluster/internal/localdata": "cluster/admin cluster/admin/system cluster/internal/needs cluster/internal/ringview cluster/metadata " +
-		"cluster/peers/clock cql cql/schema storage storage/compaction storage/snapshot storage/request storage/table storage/vfs",
+	"cluster/internal/localdata": "cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/operations " +
+		"cluster/operations/system cluster/peers/clock cql cql/schema storage storage/compaction storage/request storage/snapshot " +
+		"storage/table storage/vfs",
 	"cluster/messaging/loop": "cluster/messaging",
 	"cluster/internal/needs": "",
-	"cluster/internal/ringview": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/internal/needs " +
-		"cluster/metadata cluster/peers/seeds cluster/ring cql cql/schema cql/token storage/format",
+	"cluster/internal/ringview": "cluster/internal/internode cluster/internal/lifetime cluster/internal/needs cluster/metadata " +
+		"cluster/operations cluster/peers/seeds cluster/ring cql cql/schema cql/token storage/format",
 
 	"cluster/messaging":          "cql cql/certs internal/latency internal/socket internal/workers",
 	"cluster/messaging/faultnet": "",
 
 	"cluster/metadata": "cluster/messaging cluster/messaging/loop cluster/ring cql/schema cql/token cql/types storage/archive " +
 		"storage/commitlog storage/format storage/smallfile storage/vfs",
-	"cluster/tables/schemachange": "cluster/admin cluster/antientropy/repair cluster/internal/lifetime cluster/internal/localdata " +
-		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/migrationbar " +
-		"cluster/peers/clock cluster/peers/health cluster/peers/health/healthpart cluster/requests/coordinator " +
+	"cluster/tables/schemachange": "cluster/antientropy/repair cluster/internal/lifetime cluster/internal/localdata " +
+		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/operations cluster/peers/clock " +
+		"cluster/peers/health cluster/peers/health/healthpart cluster/requests/coordinator cluster/requests/migrationbar " +
 		"cluster/requests/transaction cluster/ring cql cql/schema storage storage/format",
 
-	"cluster/migration": "cluster/admin cluster/messaging cluster/metadata cluster/migration/foreign cluster/migration/origin " +
+	"cluster/migration": "cluster/messaging cluster/metadata cluster/migration/foreign cluster/migration/origin cluster/operations " +
 		"cluster/ring cql cql/schema cql/token cql/types parser planner planner/exec storage/merge storage/request storage/row " +
 		"storage/smallfile storage/snapshot storage/vfs",
-	"cluster/migration/foreign": "cluster/admin/system cluster/ring cql/auth cql/portable cql/schema cql/token cql/types storage/commitlog " +
+	"cluster/migration/foreign": "cluster/operations/system cluster/ring cql/auth cql/portable cql/schema cql/token cql/types storage/commitlog " +
 		"storage/folder storage/offline storage/row storage/snapshot storage/sstable storage/transfer storage/vfs",
-	"cluster/requests/migrationbar": "cluster/admin cluster/internal/needs cluster/internal/ringview cluster/metadata cql cql/schema " +
-		"storage/request",
+	"cluster/requests/migrationbar": "cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/operations cql " +
+		"cql/schema storage/request",
 	"cluster/migration/migrationpart": "cluster/internal/internode cluster/internal/lifetime cluster/internal/needs " +
 		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/migrationbar cluster/peers/clock " +
 		"cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/tables/truncation cql cql/schema storage/format " +
 		"storage/request storage/row",
-	"cluster/migration/origin": "cluster/admin cluster/ring cql cql/certs cql/schema cql/token cql/types internal/socket planner " +
+	"cluster/migration/origin": "cluster/operations cluster/ring cql cql/certs cql/schema cql/token cql/types internal/socket planner " +
 		"planner/exec storage/request storage/row",
 
-	"cluster/node": "cluster/admin cluster/admin/largest cluster/admin/report cluster/admin/sampling cluster/admin/system " +
-		"cluster/antientropy/hint cluster/antientropy/hint/hintpart cluster/antientropy/refill cluster/antientropy/refill/refillpart " +
-		"cluster/antientropy/repair/repairpart cluster/feed cluster/feed/feedpart cluster/internal/internode cluster/internal/lifetime " +
-		"cluster/internal/localdata cluster/messaging/loop cluster/internal/ringview cluster/messaging cluster/metadata " +
-		"cluster/topology/founding cluster/tables/schemachange cluster/migration/foreign cluster/requests/migrationbar " +
-		"cluster/migration/migrationpart cluster/peers/clock cluster/peers/clock/clockpart cluster/peers/gossip " +
-		"cluster/peers/gossip/gossippart cluster/peers/health cluster/peers/health/healthpart cluster/requests/clients " +
-		"cluster/requests/coordinator cluster/requests/paxos/ballots cluster/requests/proxy cluster/requests/replica " +
-		"cluster/requests/tracing cluster/requests/transaction cluster/requests/transaction/transactionpart cluster/ring " +
-		"cluster/tables/atrest cluster/tables/rewind cluster/antientropy/tableevents cluster/antientropy/tableevents/peerevents " +
-		"cluster/tables/tableops cluster/tables/truncation cluster/tables/viewbuild cluster/tables/viewcheck " +
-		"cluster/topology/membership cluster/topology/mover cluster/topology/stream cql cql/schema cql/token planner/exec storage " +
-		"storage/archive storage/compaction storage/crypt storage/disks storage/folder storage/format storage/logfolder " +
-		"storage/manifest storage/notice storage/offline storage/request storage/reserve storage/row storage/smallfile storage/snapshot " +
-		"storage/sstable storage/stall storage/vfs",
+	"cluster/node": "cluster/admin cluster/admin/largest cluster/admin/report cluster/admin/sampling cluster/antientropy/hint " +
+		"cluster/antientropy/hint/hintpart cluster/antientropy/refill cluster/antientropy/refill/refillpart " +
+		"cluster/antientropy/repair/repairpart cluster/antientropy/tableevents cluster/antientropy/tableevents/peerevents cluster/feed " +
+		"cluster/feed/feedpart cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
+		"cluster/internal/ringview cluster/messaging cluster/messaging/loop cluster/metadata cluster/migration/foreign " +
+		"cluster/migration/migrationpart cluster/operations cluster/operations/system cluster/peers/clock cluster/peers/clock/clockpart " +
+		"cluster/peers/gossip cluster/peers/gossip/gossippart cluster/peers/health cluster/peers/health/healthpart " +
+		"cluster/requests/clients cluster/requests/coordinator cluster/requests/migrationbar cluster/requests/paxos/ballots " +
+		"cluster/requests/proxy cluster/requests/replica cluster/requests/tracing cluster/requests/transaction " +
+		"cluster/requests/transaction/transactionpart cluster/ring cluster/tables/atrest cluster/tables/rewind " +
+		"cluster/tables/schemachange cluster/tables/tableops cluster/tables/truncation cluster/tables/viewbuild " +
+		"cluster/tables/viewcheck cluster/topology/founding cluster/topology/membership cluster/topology/mover cluster/topology/stream " +
+		"cql cql/schema cql/token planner/exec storage storage/archive storage/compaction storage/crypt storage/disks storage/folder " +
+		"storage/format storage/logfolder storage/manifest storage/notice storage/offline storage/request storage/reserve storage/row " +
+		"storage/smallfile storage/snapshot storage/sstable storage/stall storage/vfs",
 
 	"cluster/peers/clock": "cluster/messaging cql/schema storage/smallfile storage/vfs",
 	"cluster/peers/clock/clockpart": "cluster/internal/internode cluster/messaging/loop cluster/internal/needs cluster/internal/ringview " +
 		"cluster/peers/clock cluster/ring storage/vfs",
 	"cluster/peers/gossip": "cluster/messaging",
-	"cluster/peers/gossip/gossippart": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
-		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/clock cluster/peers/gossip " +
-		"cluster/ring cql cql/guardrail cql/token storage/format storage/row",
+	"cluster/peers/gossip/gossippart": "cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata " +
+		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/operations cluster/peers/clock " +
+		"cluster/peers/gossip cluster/ring cql cql/guardrail cql/token storage/format storage/row",
 	"cluster/peers/health": "cluster/messaging cluster/metadata cql storage/stall",
-	"cluster/peers/health/healthpart": "cluster/admin/checkup cluster/admin/metrics cluster/internal/internode " +
+	"cluster/peers/health/healthpart": "cluster/operations/checkup cluster/operations/metrics cluster/internal/internode " +
 		"cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/peers/health " +
 		"cluster/requests/coordinator cluster/ring cql cql/schema storage/request storage/stall",
 	"cluster/peers/seeds": "",
 
-	"cluster/requests/clients": "cluster/admin cluster/internal/internode cluster/internal/lifetime cluster/messaging/loop " +
-		"cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/gossip " +
+	"cluster/requests/clients": "cluster/internal/internode cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview " +
+		"cluster/messaging cluster/messaging/loop cluster/metadata cluster/operations cluster/peers/gossip " +
 		"cluster/peers/gossip/gossippart cluster/ring cql/schema",
-	"cluster/requests/coordinator": "cluster/messaging cluster/requests/paxos cluster/requests/paxos/hidden cluster/requests/stuck cluster/ring " +
+	"cluster/requests/coordinator": "cluster/messaging cluster/requests/paxos cluster/requests/paxos/hidden cluster/operations/stuck cluster/ring " +
 		"cql cql/schema cql/token cql/types internal/latency storage/answer storage/merge storage/request storage/row",
 	"cluster/requests/paxos": "cql/schema",
 	"cluster/requests/paxos/ballots": "cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/requests/coordinator cluster/requests/replica cluster/ring " +
 		"cluster/antientropy/tableevents cql/schema cql/token storage",
 	"cluster/requests/paxos/hidden": "cql/schema cql/types storage/request storage/row",
-	"cluster/requests/proxy": "cluster/admin cluster/admin/metrics cluster/admin/system cluster/internal/localdata cluster/internal/needs " +
-		"cluster/internal/ringview cluster/metadata cluster/requests/migrationbar cluster/peers/health/healthpart " +
-		"cluster/requests/coordinator cluster/requests/tracing cluster/requests/transaction cluster/ring cql cql/schema cql/token " +
-		"internal/latency planner/exec storage storage/request storage/row storage/sstable",
+	"cluster/requests/proxy": "cluster/internal/localdata cluster/internal/needs cluster/internal/ringview cluster/metadata " +
+		"cluster/operations cluster/operations/metrics cluster/operations/system cluster/peers/health/healthpart " +
+		"cluster/requests/coordinator cluster/requests/migrationbar cluster/requests/tracing cluster/requests/transaction cluster/ring " +
+		"cql cql/schema cql/token internal/latency planner/exec storage storage/request storage/row storage/sstable",
 	"cluster/requests/replica": "cluster/antientropy/hint cluster/antientropy/refill cluster/antientropy/repair cluster/messaging " +
-		"cluster/peers/clock cluster/requests/coordinator cluster/requests/paxos cluster/requests/stuck cluster/requests/transaction " +
+		"cluster/peers/clock cluster/requests/coordinator cluster/requests/paxos cluster/operations/stuck cluster/requests/transaction " +
 		"cluster/ring cluster/antientropy/tableevents cql cql/schema cql/token storage storage/answer storage/cdc storage/reading " +
 		"storage/request storage/row storage/sampler storage/sstable",
-	"cluster/requests/stuck":   "cql/schema storage/request",
+	"cluster/operations/stuck": "cql/schema storage/request",
 	"cluster/requests/tracing": "cluster/messaging cluster/requests/coordinator cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/requests/transaction": "cluster/antientropy/refill cluster/messaging cluster/requests/coordinator cluster/requests/paxos " +
-		"cluster/requests/stuck cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
-	"cluster/requests/transaction/transactionpart": "cluster/admin/metrics cluster/antientropy/hint/hintpart cluster/antientropy/repair " +
+		"cluster/operations/stuck cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
+	"cluster/requests/transaction/transactionpart": "cluster/operations/metrics cluster/antientropy/hint/hintpart cluster/antientropy/repair " +
 		"cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/requests/coordinator " +
 		"cluster/requests/replica cluster/requests/transaction cql/schema cql/token storage/request",
 
 	"cluster/ring": "cql cql/schema cql/token",
 
-	"cluster/tables/atrest": "cluster/admin cluster/admin/checkup cluster/admin/metrics storage/crypt storage/disks storage/smallfile " +
-		"storage/vfs",
+	"cluster/tables/atrest": "cluster/operations cluster/operations/checkup cluster/operations/metrics storage/crypt storage/disks " +
+		"storage/smallfile storage/vfs",
 	"cluster/tables/rewind": "cluster/feed cluster/feed/feedpart cluster/internal/needs cluster/internal/ringview cluster/metadata " +
 		"cluster/tables/schemachange cluster/requests/coordinator cluster/requests/replica cluster/antientropy/tableevents " +
 		"cluster/tables/viewbuild cql/schema storage",
@@ -197,39 +194,45 @@ var allowedImports = map[string]string{
 		"cql/schema cql/token storage storage/answer storage/archive storage/request storage/row storage/vfs",
 	"cluster/antientropy/tableevents/peerevents": "cluster/internal/localdata cluster/internal/needs cluster/internal/ringview " +
 		"cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/antientropy/tableevents cql/schema cql/token",
-	"cluster/tables/tableops": "cluster/admin cluster/admin/checkup cluster/antientropy/refill cluster/antientropy/refill/refillpart " +
-		"cluster/antientropy/repair/repairpart cluster/feed cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
-		"cluster/internal/ringview cluster/metadata cluster/tables/schemachange cluster/migration/foreign " +
-		"cluster/requests/migrationbar cluster/peers/clock cluster/peers/gossip/gossippart cluster/requests/coordinator " +
-		"cluster/requests/replica cluster/ring cluster/tables/atrest cluster/antientropy/tableevents cluster/tables/viewbuild " +
+	"cluster/operations":         "cluster/ring cql/schema cql/token",
+	"cluster/operations/checkup": "cluster/operations cluster/operations/stuck cluster/ring cql cql/guardrail",
+	"cluster/operations/metrics": "cluster/operations cql/schema internal/latency storage/table",
+	"cluster/operations/system": "cluster/operations cluster/peers/gossip cql cql/schema cql/statements cql/token cql/types " +
+		"storage/compaction storage/index/sai storage/request storage/row",
+	"cluster/tables/tableops": "cluster/antientropy/refill cluster/antientropy/refill/refillpart cluster/antientropy/repair/repairpart " +
+		"cluster/antientropy/tableevents cluster/feed cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
+		"cluster/internal/ringview cluster/metadata cluster/migration/foreign cluster/operations cluster/operations/checkup " +
+		"cluster/peers/clock cluster/peers/gossip/gossippart cluster/requests/coordinator cluster/requests/migrationbar " +
+		"cluster/requests/replica cluster/ring cluster/tables/atrest cluster/tables/schemachange cluster/tables/viewbuild " +
 		"cluster/topology/handover cluster/topology/membership cluster/topology/mover cql/schema cql/token storage storage/archive " +
 		"storage/cdc storage/compaction storage/disks storage/folder storage/manifest storage/row storage/snapshot storage/sstable " +
 		"storage/table storage/transfer storage/vfs",
 	"cluster/tables/truncation": "cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/requests/migrationbar cluster/requests/coordinator " +
 		"cluster/requests/replica cluster/ring cluster/antientropy/tableevents cql cql/schema storage storage/manifest",
-	"cluster/tables/viewbuild": "cluster/admin/system cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
+	"cluster/tables/viewbuild": "cluster/operations/system cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/peers/clock cluster/requests/proxy cluster/ring cql cql/schema cql/token storage " +
 		"storage/request storage/row",
-	"cluster/tables/viewcheck": "cluster/admin cluster/admin/checkup cluster/admin/metrics cluster/antientropy/refill " +
-		"cluster/internal/internode cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview cluster/messaging " +
-		"cluster/peers/clock cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/antientropy/tableevents cql " +
-		"cql/schema cql/token storage storage/compaction storage/request storage/row storage/viewdiff",
+	"cluster/tables/viewcheck": "cluster/antientropy/refill cluster/antientropy/tableevents cluster/internal/internode " +
+		"cluster/internal/lifetime cluster/internal/needs cluster/internal/ringview cluster/messaging cluster/operations " +
+		"cluster/operations/checkup cluster/operations/metrics cluster/peers/clock cluster/requests/coordinator " +
+		"cluster/requests/replica cluster/ring cql cql/schema cql/token storage storage/compaction storage/request storage/row " +
+		"storage/viewdiff",
 	"cluster/topology/founding": "cluster/antientropy/repair cluster/internal/internode cluster/internal/lifetime " +
 		"cluster/internal/needs cluster/internal/ringview cluster/metadata cluster/peers/clock cluster/requests/coordinator cql/schema " +
 		"cql/token storage",
 
-	"cluster/topology/handover": "cluster/admin cluster/antientropy/repair cluster/antientropy/repair/autorepair cluster/metadata " +
+	"cluster/topology/handover": "cluster/antientropy/repair cluster/antientropy/repair/autorepair cluster/metadata cluster/operations " +
 		"cluster/requests/coordinator cluster/ring cql/schema cql/token storage",
-	"cluster/topology/membership": "cluster/admin cluster/antientropy/hint cluster/antientropy/refill cluster/antientropy/repair " +
-		"cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/messaging/loop cluster/internal/needs " +
-		"cluster/internal/ringview cluster/messaging cluster/metadata cluster/peers/clock cluster/peers/gossip " +
-		"cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/topology/handover cluster/topology/mover " +
-		"cluster/topology/stream cql/schema cql/token storage storage/vfs",
+	"cluster/topology/membership": "cluster/antientropy/hint cluster/antientropy/refill cluster/antientropy/repair " +
+		"cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
+		"cluster/internal/ringview cluster/messaging cluster/messaging/loop cluster/metadata cluster/operations cluster/peers/clock " +
+		"cluster/peers/gossip cluster/requests/coordinator cluster/requests/replica cluster/ring cluster/topology/handover " +
+		"cluster/topology/mover cluster/topology/stream cql/schema cql/token storage storage/vfs",
 	"cluster/topology/mover": "cluster/antientropy/refill cluster/antientropy/repair cluster/messaging cluster/metadata " +
 		"cluster/requests/coordinator cluster/ring cluster/topology/stream cql/schema cql/token storage storage/request " +
 		"storage/snapshot storage/vfs",
-	"cluster/topology/stream": "cql/schema cql/token storage storage/sstable storage/transfer",
+	"cluster/topology/stream": "cluster/operations cql/schema cql/token storage storage/sstable storage/transfer",
 
 	"cmd/helenus": "cluster/instance cluster/instance/outside cmd/helenus/internal/backupcmd cmd/helenus/internal/benchcmd " +
 		"cmd/helenus/internal/bulkcmd cmd/helenus/internal/ccmhomecmd cmd/helenus/internal/cli cmd/helenus/internal/clientmemory " +
@@ -239,9 +242,9 @@ var allowedImports = map[string]string{
 		"cmd/helenus/internal/nodetoolcmd cmd/helenus/internal/orphans cmd/helenus/internal/probe cmd/helenus/internal/schemacmd " +
 		"cmd/helenus/internal/settingscmd cmd/helenus/internal/shrinkcmd cmd/helenus/internal/sstablecmd cmd/helenus/internal/startcmd " +
 		"cmd/helenus/internal/testservercmd cmd/helenus/internal/tokenscmd cql storage/format",
-	"cmd/helenus/backup": "cluster/admin cluster/admin/system cluster/migration/foreign cluster/ring cmd/helenus/backup/objectstore " +
-		"cmd/helenus/nodetool cql cql/auth cql/schema cql/token cql/types internal/progressbar storage/crypt storage/folder storage/merge storage/row " +
-		"storage/sstable storage/vfs",
+	"cmd/helenus/backup": "cluster/admin cluster/migration/foreign cluster/operations cluster/operations/system cluster/ring " +
+		"cmd/helenus/backup/objectstore cmd/helenus/nodetool cql cql/auth cql/schema cql/token cql/types internal/progressbar " +
+		"storage/crypt storage/folder storage/merge storage/row storage/sstable storage/vfs",
 	"cmd/helenus/backup/objectstore": "cmd/helenus/internal/awskeys storage/vfs",
 	"cmd/helenus/fql":                "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/awskeys":   "",
@@ -276,7 +279,8 @@ var allowedImports = map[string]string{
 		"cmd/helenus/internal/cqlsh cmd/helenus/internal/image cmd/helenus/internal/startcmd cql cql/client cql/wire storage/vfs",
 	"cmd/helenus/internal/diagnosecmd": "cluster/admin cluster/instance/insight cmd/helenus/backup cmd/helenus/internal/cli " +
 		"cmd/helenus/internal/connect cmd/helenus/internal/keyflags cmd/helenus/nodetool storage/crypt storage/vfs",
-	"cmd/helenus/internal/feedcmd": "cluster/admin cmd/helenus/backup cmd/helenus/internal/cli cmd/helenus/internal/connect cmd/helenus/nodetool",
+	"cmd/helenus/internal/feedcmd": "cluster/admin cluster/operations cmd/helenus/backup cmd/helenus/internal/cli " +
+		"cmd/helenus/internal/connect cmd/helenus/nodetool",
 	"cmd/helenus/internal/firststart": "cluster/instance cluster/instance/secret cluster/metadata cluster/node cmd/helenus/internal/cqlsh " +
 		"cql internal/textfile storage/vfs",
 	"cmd/helenus/internal/fqlcmd":  "cmd/helenus/fql cmd/helenus/internal/cli cmd/helenus/internal/connect cmd/helenus/internal/keyflags",
@@ -287,20 +291,22 @@ var allowedImports = map[string]string{
 		"cmd/helenus/internal/cli cmd/helenus/internal/startcmd cql/schema internal/progressbar storage/vfs",
 	"cmd/helenus/internal/kafka": "cluster/feed cluster/feed/envelope cluster/instance/sinks cluster/metadata cmd/helenus/internal/awskeys " +
 		"cql/token",
-	"cmd/helenus/internal/keyflags":    "cluster/instance/config cluster/instance/keysource cql/audit storage/crypt storage/vfs",
-	"cmd/helenus/internal/keygencmd":   "storage/crypt storage/vfs",
-	"cmd/helenus/internal/management":  "cluster/admin cluster/admin/report cluster/metadata cluster/ring cql cql/certs storage/vfs",
+	"cmd/helenus/internal/keyflags":  "cluster/instance/config cluster/instance/keysource cql/audit storage/crypt storage/vfs",
+	"cmd/helenus/internal/keygencmd": "storage/crypt storage/vfs",
+	"cmd/helenus/internal/management": "cluster/admin cluster/admin/report cluster/metadata cluster/operations cluster/ring cql " +
+		"cql/certs storage/vfs",
 	"cmd/helenus/internal/metadatacmd": "cluster/metadata cluster/node cmd/helenus/internal/cli cmd/helenus/internal/keyflags cql/schema",
-	"cmd/helenus/internal/migratecmd": "cluster/admin cluster/migration cluster/migration/foreign cmd/helenus/backup cmd/helenus/internal/cli " +
-		"cmd/helenus/internal/connect cmd/helenus/internal/importcmd cmd/helenus/nodetool cql/certs internal/progressbar storage/vfs",
+	"cmd/helenus/internal/migratecmd": "cluster/admin cluster/migration cluster/migration/foreign cluster/operations cmd/helenus/backup " +
+		"cmd/helenus/internal/cli cmd/helenus/internal/connect cmd/helenus/internal/importcmd cmd/helenus/nodetool cql/certs " +
+		"internal/progressbar storage/vfs",
 	"cmd/helenus/internal/nodetoolcmd":   "cmd/helenus/internal/cli cmd/helenus/internal/image cmd/helenus/nodetool",
 	"cmd/helenus/internal/orphans":       "",
 	"cmd/helenus/internal/probe":         "cmd/helenus/internal/cli cql/certs",
 	"cmd/helenus/internal/schemacmd":     "cmd/helenus/internal/cli cmd/helenus/internal/schemaconvert internal/textfile",
 	"cmd/helenus/internal/schemaconvert": "cql/client/script cql/portable cql/schema cql/token parser planner",
 	"cmd/helenus/internal/settingscmd":   "cluster/instance/config cmd/helenus/internal/startcmd",
-	"cmd/helenus/internal/shrinkcmd": "cluster/admin cluster/metadata cmd/helenus/internal/cli cmd/helenus/nodetool cql/schema " +
-		"internal/progressbar",
+	"cmd/helenus/internal/shrinkcmd": "cluster/admin cluster/metadata cluster/operations cmd/helenus/internal/cli cmd/helenus/nodetool " +
+		"cql/schema internal/progressbar",
 	"cmd/helenus/internal/sstablecmd": "cluster/instance cluster/instance/config cluster/node cmd/helenus/internal/cli " +
 		"cmd/helenus/internal/connect cmd/helenus/internal/image cmd/helenus/internal/keyflags cmd/helenus/internal/startcmd cmd/helenus/loader " +
 		"cmd/helenus/nodetool cql cql/schema internal/progressbar storage/crypt storage/disks storage/format storage/manifest storage/offline " +
@@ -317,7 +323,8 @@ var allowedImports = map[string]string{
 		"storage/manifest storage/smallfile storage/vfs",
 	"cmd/helenus/loader": "cluster/node cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row " +
 		"storage/sstable storage/vfs",
-	"cmd/helenus/nodetool": "cluster/admin cql cql/audit cql/certs cql/guardrail cql/types internal/progressbar internal/textfile",
+	"cmd/helenus/nodetool": "cluster/admin cluster/operations cql cql/audit cql/certs cql/guardrail cql/types internal/progressbar " +
+		"internal/textfile",
 
 	"cql":                  "",
 	"cql/audit":            "cql cql/wire",
@@ -377,7 +384,7 @@ var allowedImports = map[string]string{
 	"internal/testutil/linearizable": "",
 	"internal/testutil/serializable": "",
 	"internal/testutil/sicknet":      "",
-	"internal/testutil/simring": "cluster/admin/system cluster/antientropy/hint cluster/antientropy/refill " +
+	"internal/testutil/simring": "cluster/operations/system cluster/antientropy/hint cluster/antientropy/refill " +
 		"cluster/antientropy/repair/autorepair cluster/feed cluster/messaging cluster/metadata cluster/peers/clock " +
 		"cluster/requests/coordinator cluster/requests/paxos cluster/requests/replica cluster/requests/transaction cluster/ring " +
 		"cluster/antientropy/tableevents cluster/topology/mover cluster/topology/stream cql cql/schema cql/token cql/types " +
@@ -554,16 +561,21 @@ func TestLayers(t *testing.T) {
 	}
 }
 
-// architecture returns the rows of the table in a section of ARCHITECTURE.md: the last cell of each row, by the name in its first cell.
-func architecture(t *testing.T, heading string) map[string]string {
+// architectureRows returns the rows of the table in a section of ARCHITECTURE.md. Each has its text, the name in its first cell, and its last cell.
+func architectureRows(t *testing.T, heading string) [][]string {
 	page, err := os.ReadFile("../../ARCHITECTURE.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n#")
+	return regexp.MustCompile("(?m)^\\| `([\\w/]+)` .*\\|(.*)\\|").FindAllStringSubmatch(section, -1)
+}
+
+// architecture returns the rows of the table in a section of ARCHITECTURE.md: the last cell of each row, by the name in its first cell.
+func architecture(t *testing.T, heading string) map[string]string {
 	rows := map[string]string{}
-	for _, row := range regexp.MustCompile("(?m)^\\| `([\\w/]+)` .*\\|(.*)\\|").FindAllStringSubmatch(section, -1) {
+	for _, row := range architectureRows(t, heading) {
 		rows["cluster/"+row[1]] = strings.TrimSpace(row[2])
 	}
 	return rows
@@ -576,7 +588,7 @@ func isBelowNode(pkg string) bool {
 // TestFoldersOfCluster checks that ARCHITECTURE.md lists each folder of cluster with its packages, and that only cluster/instance stands
 // above the node.
 func TestFoldersOfCluster(t *testing.T) {
-	const most = 15
+	const most = 16
 	if entries, err := os.ReadDir("../../cluster"); err != nil || len(entries) > most {
 		t.Errorf("cluster has %d entries, at most %d are allowed: %v", len(entries), most, err)
 	}
@@ -600,6 +612,43 @@ func TestFoldersOfCluster(t *testing.T) {
 	}
 	if listed := architecture(t, "The folders of cluster"); !maps.Equal(listed, inside) {
 		t.Errorf("ARCHITECTURE.md lists the folders\n%q\nbut the tree has\n%q", listed, inside)
+	}
+}
+
+// TestImportsBetweenFolders counts the pairs of folders of cluster in which the lower folder imports the upper one. The order of the folders
+// is that of the table in ARCHITECTURE.md.
+func TestImportsBetweenFolders(t *testing.T) {
+	const most = 8
+	var order []string
+	for _, row := range architectureRows(t, "The folders of cluster") {
+		order = append(order, row[1])
+	}
+	// The depth of a package outside cluster is -1.
+	depthOf := func(pkg string) int {
+		inner, _ := strings.CutPrefix(pkg, "cluster/")
+		if inner == pkg {
+			return -1
+		}
+		folder, _, _ := strings.Cut(inner, "/")
+		return slices.Index(order, folder)
+	}
+	upwards := map[string]bool{}
+	for pkg, allowed := range allowedImports {
+		for imported := range strings.FieldsSeq(allowed) {
+			from, to := depthOf(pkg), depthOf(imported)
+			if to < 0 || to >= from {
+				continue
+			}
+			upwards[order[from]+" imports "+order[to]] = true
+			if order[to] == "admin" {
+				t.Errorf("%s may import %s: move what it needs to cluster/operations", pkg, imported)
+			}
+		}
+	}
+	pairs := slices.Sorted(maps.Keys(upwards))
+	t.Logf("upwards: %q", pairs)
+	if len(pairs) > most {
+		t.Errorf("%d imports run upwards, and at most %d may", len(pairs), most)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // This file has the steps that save rows and bring them back.
@@ -69,9 +70,9 @@ func (w *week) importSnapshot(n *node, table, tag string) {
 	if must(err); len(dirs) != 1 {
 		panic(faultf(wrong, "%v has %d snapshots %s of %s", n, len(dirs), tag, table))
 	}
-	options := admin.Import{Directories: []string{w.spell(dirs[0])}, Copy: true}
+	options := operations.Import{Directories: []string{w.spell(dirs[0])}, Copy: true}
 	await("nodetool import", func() error {
-		var r admin.ImportResult
+		var r operations.ImportResult
 		err := n.call("import", admin.ImportArguments{Keyspace: keyspace, Table: table, Import: options}, &r)
 		if len(r.Failed) > 0 {
 			// After a join without data, a node has rows that are no longer its own.

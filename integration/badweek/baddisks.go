@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/testutil/faults"
 )
@@ -55,7 +56,7 @@ func (t *trouble) run() {
 		t.load.burst(5)
 		for _, n := range t.victims {
 			if !t.chance(3) {
-				t.note("  flush: %v", n.call("flush", admin.Names{}, nil))
+				t.note("  flush: %v", n.call("flush", operations.Names{}, nil))
 			}
 		}
 		t.load.burst(5)

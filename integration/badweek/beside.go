@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -22,15 +23,15 @@ type sideStep struct {
 }
 
 var sideSteps = []sideStep{
-	{"flush", nil, func(c *colleague) error { return c.node.call("flush", admin.Names{}, nil) }},
-	{"compact", nil, func(c *colleague) error { return c.node.call("compact", admin.Names{Keyspace: keyspace}, nil) }},
+	{"flush", nil, func(c *colleague) error { return c.node.call("flush", operations.Names{}, nil) }},
+	{"compact", nil, func(c *colleague) error { return c.node.call("compact", operations.Names{Keyspace: keyspace}, nil) }},
 	{"snapshot", nil, (*colleague).snapshot},
 	{"repair", nil, func(c *colleague) error {
-		return repairOn(c.node, admin.RepairOptions{Names: admin.Names{Keyspace: keyspace}, PrimaryRange: true})
+		return repairOn(c.node, operations.RepairOptions{Names: operations.Names{Keyspace: keyspace}, PrimaryRange: true})
 	}},
 	// After a join without data, a cleanup before the repair deletes the only copies, in Cassandra too.
 	{"cleanup", func(k *kind) bool { return k.name != "barejoin" }, func(c *colleague) error {
-		return c.node.call("cleanup", admin.Names{Keyspace: keyspace}, nil)
+		return c.node.call("cleanup", operations.Names{Keyspace: keyspace}, nil)
 	}},
 	// The other steps rely on their snapshots, and on the automatic ones.
 	{"clearsnapshot", func(k *kind) bool { return k.name == "backup" || k.name == "restore" }, func(c *colleague) error {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -146,7 +147,7 @@ func (w *week) leap() {
 	}
 	nodes := w.oneOrAll()
 	if w.chance(2) {
-		nodes[0].tool("flush", admin.Names{Keyspace: keyspace})
+		nodes[0].tool("flush", operations.Names{Keyspace: keyspace})
 	}
 	// Nodes that all start with a fast clock cannot know it.
 	w.setClocks(nodes, pick(w.rand, []time.Duration{20 * day, 3 * year}), len(nodes) < len(w.members) && w.chance(3))
@@ -195,7 +196,7 @@ func (w *week) latecomer() {
 	w.putBackOn(n)
 	// No other replica can confirm the rows of the copy, so the node refuses them until the operator accepts them.
 	await("the rows of the copy are accepted", func() error {
-		if err := n.call("scrub", admin.Names{Keyspace: "single"}, nil); err != nil {
+		if err := n.call("scrub", operations.Names{Keyspace: "single"}, nil); err != nil {
 			return err
 		}
 		_, err := scan(w.session, n.address, cql.One, h.name, h, h.acknowledged())

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -75,9 +76,9 @@ func (w *week) dropKeyspace() {
 
 func (w *week) flush() {
 	n := w.anyNode()
-	n.tool("flush", admin.Names{})
+	n.tool("flush", operations.Names{})
 	if w.chance(2) {
-		n.tool("compact", admin.Names{Keyspace: keyspace})
+		n.tool("compact", operations.Names{Keyspace: keyspace})
 	}
 }
 
@@ -88,8 +89,8 @@ func (w *week) changeCompressor() {
 		w.define("ALTER TABLE week." + h.name + " WITH compression = {'class': '" + class + "'}")
 	}
 	n := w.anyNode()
-	n.tool("flush", admin.Names{})
-	n.tool("recompress_sstables", admin.Names{Keyspace: keyspace})
+	n.tool("flush", operations.Names{})
+	n.tool("recompress_sstables", operations.Names{Keyspace: keyspace})
 }
 
 func (w *week) repair() { w.repairAll(w.wounded || w.chance(2)) }
@@ -103,19 +104,19 @@ func (w *week) repairAll(full bool) {
 	before := w.tables.plain.acknowledged()
 	for _, n := range w.members {
 		await("nodetool repair", func() error {
-			return repairOn(n, admin.RepairOptions{Names: admin.Names{Keyspace: keyspace}, PrimaryRange: true, Full: full})
+			return repairOn(n, operations.RepairOptions{Names: operations.Names{Keyspace: keyspace}, PrimaryRange: true, Full: full})
 		})
 	}
 	w.tables.plain.everywhere, w.wounded = before, false
 }
 
-func repairOn(n *node, o admin.RepairOptions) error {
+func repairOn(n *node, o operations.RepairOptions) error {
 	var started admin.RepairStarted
 	if err := n.call("repair", o, &started); err != nil {
 		return err
 	}
 	for lines, begun := 0, time.Now(); time.Since(begun) < patience; time.Sleep(20 * time.Millisecond) {
-		var p admin.RepairProgress
+		var p operations.RepairProgress
 		switch err := n.call("repairprogress", admin.RepairArguments{ID: started.ID, Lines: lines}, &p); {
 		case err != nil:
 			return err
@@ -152,8 +153,8 @@ func (w *week) outlastGrace() {
 // compact flushes and compacts some tables, or all.
 func (w *week) compact(nodes []*node, tables ...string) {
 	for _, n := range nodes {
-		n.tool("flush", admin.Names{Keyspace: keyspace, Tables: tables})
-		n.tool("compact", admin.Names{Keyspace: keyspace, Tables: tables})
+		n.tool("flush", operations.Names{Keyspace: keyspace, Tables: tables})
+		n.tool("compact", operations.Names{Keyspace: keyspace, Tables: tables})
 	}
 }
 

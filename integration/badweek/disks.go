@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -154,7 +155,7 @@ func (w *week) emptyLog() {
 func (w *week) damage() {
 	n := w.anyNode()
 	check := w.expectRefill(n)
-	n.tool("flush", admin.Names{Keyspace: keyspace})
+	n.tool("flush", operations.Names{Keyspace: keyspace})
 	w.end(n, syscall.SIGTERM)
 	files, err := filepath.Glob(filepath.Join(n.dir, keyspaceFolder, "*", "*-Data.db"))
 	must(err)
@@ -188,7 +189,7 @@ func (w *week) damageIndex() {
 		w.checkVectors(n)
 	}
 	w.repairAll(true)
-	n.tool("flush", admin.Names{Keyspace: keyspace, Tables: []string{"plain"}})
+	n.tool("flush", operations.Names{Keyspace: keyspace, Tables: []string{"plain"}})
 	if w.chance(2) {
 		search()
 	}

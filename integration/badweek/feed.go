@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/backoff"
 )
@@ -56,10 +57,10 @@ func (w *week) consume() {
 		cancel()
 		following.Wait()
 	}
-	pull := func(ctx context.Context, p admin.FeedPull) (b admin.FeedBatch, err error) {
+	pull := func(ctx context.Context, p operations.FeedPull) (b operations.FeedBatch, err error) {
 		addresses := *w.load.addresses.Load()
 		if err := callAt(ctx, addresses[rand.IntN(len(addresses))], "feedpull", p, &b); err != nil {
-			return admin.FeedBatch{}, backoff.Sleep(ctx, usualPace)
+			return operations.FeedBatch{}, backoff.Sleep(ctx, usualPace)
 		}
 		return b, nil
 	}
@@ -94,7 +95,7 @@ func (b bound) admits(k, side int) bool {
 	return b.Key.K == nil || (k-*b.Key.K)*side > 0 || k == *b.Key.K && b.Inclusive
 }
 
-func (m *mirror) take(batch []admin.FeedMessage) error {
+func (m *mirror) take(batch []operations.FeedMessage) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, message := range batch {

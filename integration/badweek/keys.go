@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // This file has what a week with encryption at rest adds: steps that change the keys, and marked rows that no file may show.
@@ -138,11 +139,11 @@ func (w *week) changeKey(key string) {
 	}
 	for _, n := range w.members {
 		await("all files get the key", func() error {
-			var s admin.EncryptionStatus
+			var s operations.EncryptionStatus
 			if err := n.call("reencrypt", admin.Nothing{}, &s); err != nil {
 				return err
 			}
-			if s.Reencrypting || (s.Key == "") != (key == plainKey) || slices.ContainsFunc(s.Keys, func(k admin.KeyUse) bool { return k.Stale && k.Files > k.Copies }) {
+			if s.Reencrypting || (s.Key == "") != (key == plainKey) || slices.ContainsFunc(s.Keys, func(k operations.KeyUse) bool { return k.Stale && k.Files > k.Copies }) {
 				return fmt.Errorf("%v has %+v", n, s)
 			}
 			return nil

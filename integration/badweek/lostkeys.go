@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/storage/crypt"
 )
 
@@ -24,12 +25,12 @@ func (w *week) encrypt() {
 // wouldStart returns what nodetool checkup says about the next start of a node.
 func (w *week) wouldStart(n *node) (yes bool) {
 	await("nodetool checkup tries a start", func() error {
-		var result admin.Checkup
+		var result operations.Checkup
 		if err := n.call("checkup", admin.Nothing{}, &result); err != nil {
 			return err
 		}
-		found := result.Checks[slices.IndexFunc(result.Checks, func(c admin.Check) bool { return c.Name == "start" })].Findings
-		if slices.ContainsFunc(found, func(f admin.Finding) bool { return f.Verdict == admin.Unknown }) {
+		found := result.Checks[slices.IndexFunc(result.Checks, func(c operations.Check) bool { return c.Name == "start" })].Findings
+		if slices.ContainsFunc(found, func(f operations.Finding) bool { return f.Verdict == operations.Unknown }) {
 			return fmt.Errorf("%v", found)
 		}
 		w.note("  checkup on %v finds %v", n, found)
@@ -67,7 +68,7 @@ func (w *week) destroyKey(file string) {
 // neededKeys returns the names of the keys that a node says it needs. If "tidy" is true, the copies that it names are removed first.
 func (w *week) neededKeys(n *node, tidy bool) (names []string) {
 	await("the copies with older keys are gone", func() (err error) {
-		var s admin.EncryptionStatus
+		var s operations.EncryptionStatus
 		names, err = nil, n.call("encryptionstatus", admin.Nothing{}, &s)
 		for _, k := range s.Keys {
 			if names = append(names, k.Key); tidy && k.Stale && k.Key != "" && k.Copies > 0 {

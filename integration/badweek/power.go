@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -31,7 +31,7 @@ func (w *week) powerCut() {
 	if all {
 		w.load.hold(func() {
 			for _, n := range nodes {
-				n.tool("flush", admin.Names{})
+				n.tool("flush", operations.Names{})
 			}
 			if w.chance(3) {
 				w.empty(w.someTables())
@@ -69,7 +69,7 @@ func (w *week) cutWithoutRepair(n *node) {
 	w.audit["power cuts without a repair"]++
 	w.beforeCut()
 	w.load.hold(func() {
-		n.tool("flush", admin.Names{})
+		n.tool("flush", operations.Names{})
 		w.load.level.Store(uint32(cql.All))
 	})
 	w.load.burst(30)
@@ -95,8 +95,8 @@ func (w *week) cut(nodes []*node) {
 			n.obey()
 			n.machine.Fuse = 0
 			work.Go(func() {
-				if n.call("flush", admin.Names{Keyspace: keyspace}, nil) == nil {
-					_ = n.call("compact", admin.Names{Keyspace: keyspace}, nil) // the cut ends it
+				if n.call("flush", operations.Names{Keyspace: keyspace}, nil) == nil {
+					_ = n.call("compact", operations.Names{Keyspace: keyspace}, nil) // the cut ends it
 				}
 			})
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // This file has the steps that change the members of the ring, or the replicas of the keyspace.
@@ -70,7 +71,7 @@ func (w *week) joinBare() {
 		}
 		w.repairAll(true)
 		for _, n := range w.members { // the former owners have kept their rows, as in Cassandra
-			n.tool("cleanup", admin.Names{Keyspace: keyspace})
+			n.tool("cleanup", operations.Names{Keyspace: keyspace})
 		}
 		w.chooseLevel()
 	})
@@ -210,7 +211,7 @@ func (w *week) dataCenter() {
 	w.ready(n)
 	w.settle()
 	w.replicate(secondDC, 1)
-	n.tool("rebuild", admin.RebuildOptions{Keyspace: keyspace})
+	n.tool("rebuild", operations.RebuildOptions{Keyspace: keyspace})
 }
 
 // replication changes between two and three replicas.
@@ -224,7 +225,7 @@ func (w *week) replicate(dc string, copies int) {
 	w.copies[dc] = copies
 	w.define("ALTER KEYSPACE week WITH " + w.replicationOption())
 	for _, n := range w.members {
-		n.tool("cleanup", admin.Names{Keyspace: keyspace})
+		n.tool("cleanup", operations.Names{Keyspace: keyspace})
 	}
 }
 

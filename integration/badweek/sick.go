@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/testutil/faults"
 	"github.com/helenusdb/helenus/internal/testutil/sicknet"
@@ -50,7 +50,7 @@ func (w *week) sickDisk() {
 	n, d := w.anyNode(), pick(w.rand, []time.Duration{time.Second, 3 * time.Second, time.Hour, time.Hour})
 	delays := pick(w.rand, []faults.Delays{{Read: d}, {Sync: d}, {Write: d}, {Read: d, Write: d, Sync: d}})
 	if delays.Read > 0 {
-		n.tool("flush", admin.Names{}) // the cache has no page of the new files, so reads need the disk
+		n.tool("flush", operations.Names{}) // the cache has no page of the new files, so reads need the disk
 	}
 	w.note("  the disk of %v is sick: %+v", n, delays)
 	w.endure(n, "slow disk", func(length time.Duration) {

@@ -75,7 +75,7 @@ func (s *source) tableOptions() (all []declared) {
 	for _, name := range s.wordsOf("tableOptions") {
 		f := fields[cmp.Or(spelled[name], strings.ReplaceAll(name, "_", ""))]
 		isData := name == "id" || name == "comment" || name == "extensions"
-		all = append(all, declared{name, isData || f != nil && s.isRead(f, "cql/schema/", "cluster/admin/system/", "cmd/")})
+		all = append(all, declared{name, isData || f != nil && s.isRead(f, "cql/schema/", "cluster/operations/system/", "cmd/")})
 	}
 	return all
 }
@@ -112,7 +112,7 @@ func (s *source) settings() (all []declared) {
 	scope := s.packages["cql/tuning"].Scope()
 	for _, name := range scope.Names() {
 		if v, ok := scope.Lookup(name).(*types.Var); ok && v.Type().String() == "*"+module+"cql/tuning.Setting" {
-			all = append(all, declared{s.place(v), s.isRead(v, declarations, "cluster/admin/", "cmd/helenus/nodetool/")})
+			all = append(all, declared{s.place(v), s.isRead(v, declarations, "cluster/admin/", "cluster/operations/", "cmd/helenus/nodetool/")})
 		}
 	}
 	return all

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -58,7 +59,7 @@ func New(s Settings, tables func() []*schema.Table, store Store) *Finder {
 // Find lists the partitions of the wanted tables. A partition's figure is the sum of its parts in all SSTables.
 func (f *Finder) Find(ctx context.Context, wanted func(*schema.Table) bool) (out admin.LargestPartitions, _ error) {
 	if !f.settings.Enabled {
-		return out, admin.Unsupported("top_partitions_enabled is false")
+		return out, operations.Unsupported("top_partitions_enabled is false")
 	}
 	select {
 	case f.turn <- struct{}{}:
@@ -94,7 +95,7 @@ func (f *Finder) Find(ctx context.Context, wanted func(*schema.Table) bool) (out
 			return out, err
 		}
 		if len(sizes)+len(tombstones) > 0 {
-			out.Tables = append(out.Tables, admin.TablePartitions{
+			out.Tables = append(out.Tables, operations.TablePartitions{
 				Keyspace: t.Keyspace, Table: t.Name, BySize: sizes.list(t, f.settings.SizeCount), ByTombstones: tombstones.list(t, f.settings.TombstoneCount),
 			})
 		}
@@ -166,9 +167,9 @@ func (r ranking) add(other ranking) {
 }
 
 // list returns at most "count" partitions of a table, the highest first.
-func (r ranking) list(t *schema.Table, count int) (out []admin.RankedPartition) {
+func (r ranking) list(t *schema.Table, count int) (out []operations.RankedPartition) {
 	for _, key := range slices.SortedFunc(maps.Keys(r), r.compare)[:min(len(r), count)] {
-		out = append(out, admin.RankedPartition{Key: request.KeyText(t, []byte(key)), Figure: r[key]})
+		out = append(out, operations.RankedPartition{Key: request.KeyText(t, []byte(key)), Figure: r[key]})
 	}
 	return out
 }

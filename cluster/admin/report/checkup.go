@@ -5,15 +5,15 @@ import (
 	"context"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // Checkup carries out nodetool checkup. It asks all nodes for their checkup.Facts, and passes them to checkup.Judge.
-func (in *Inspector) Checkup(ctx context.Context) admin.Checkup {
+func (in *Inspector) Checkup(ctx context.Context) operations.Checkup {
 	rep := in.rep
 	c := checkup.Cluster{Keyspaces: map[string]*ring.Placement{}, NamesakeAdvice: metadata.NamesakeAdvice}
 	for _, t := range askAll[checkup.Facts](ctx, in, askFacts, factsTime, false) {
@@ -21,7 +21,7 @@ func (in *Inspector) Checkup(ctx context.Context) admin.Checkup {
 		if t.node.Internode.Port() == rep.opts.Self.Internode.Port() {
 			n.Address = t.node.Internode.Addr().String()
 		}
-		if t.silence != admin.Down {
+		if t.silence != operations.Down {
 			n.ClockAhead, _ = rep.opts.Clock.Offset(t.node.ID)
 		}
 		c.Nodes = append(c.Nodes, n)

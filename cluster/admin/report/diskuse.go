@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/table"
 )

@@ -3,7 +3,7 @@ package report
 import (
 	"path"
 
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
 )
 
 // blockers returns the SSTables that keep the expired SSTables of time-window tables from being dropped.

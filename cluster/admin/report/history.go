@@ -10,7 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/history"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )

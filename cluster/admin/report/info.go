@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/table"
 )
@@ -63,16 +64,16 @@ func (rep *Reporter) Info() (admin.Info, error) {
 	return i, nil
 }
 
-func (rep *Reporter) caches(stats *storage.EngineStats) (key, row, chunk admin.Cache) {
+func (rep *Reporter) caches(stats *storage.EngineStats) (key, row, chunk operations.Cache) {
 	c := stats.Cache
-	key = admin.Cache{
+	key = operations.Cache{
 		Entries: c.Keys, Size: c.KeyBytes, Capacity: c.Budget / cacheKeyShare, Hits: c.KeyHits, Requests: c.KeyHits + c.KeyMisses,
 	}
 	r := stats.RowCache
-	row = admin.Cache{Entries: r.Entries, Size: r.Bytes, Capacity: r.Budget, Hits: r.Hits, Requests: r.Requests}
+	row = operations.Cache{Entries: r.Entries, Size: r.Bytes, Capacity: r.Budget, Hits: r.Hits, Requests: r.Requests}
 	saved := &rep.opts.Storage.SavedCaches
 	key.SavePeriod, row.SavePeriod = int(saved.KeyPeriod.Seconds()), int(saved.RowPeriod.Seconds())
-	chunk = admin.Cache{
+	chunk = operations.Cache{
 		Entries: c.Pages, Size: c.PageBytes, Capacity: max(c.Budget-c.Budget/cacheKeyShare-c.HeldBytes, c.PageBytes), Hits: c.PageHits, Requests: c.PageHits + c.PageMisses,
 	}
 	return key, row, chunk

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/errorcount"
 )
@@ -106,7 +106,7 @@ type told[T any] struct {
 	// node is the member that was asked. It has the addresses that are shown to operators.
 	node    *ring.Node
 	answer  *T
-	silence admin.Silence
+	silence operations.Silence
 }
 
 // askAll asks all members at once, this node too, and returns their answers in the order of their addresses. With skipSick, a sick peer
@@ -118,20 +118,20 @@ func askAll[T any](ctx context.Context, in *Inspector, question string, patience
 	for i, x := range s.Topology.Nodes() {
 		t := &all[i]
 		if t.node = s.Meta.Shown(x); !in.rep.opts.Cluster.Alive(x) {
-			t.silence = admin.Down
+			t.silence = operations.Down
 			continue
 		}
 		if skipSick && in.rep.opts.Suspects.IsSick(x.Internode) {
-			t.silence = admin.NoAnswer
+			t.silence = operations.NoAnswer
 			continue
 		}
 		asking.Go(func() {
 			answer := new(T)
 			switch body, err := in.ask(ctx, x, question, patience); {
 			case messaging.UnknownQuestion.Answers(err):
-				t.silence = admin.EarlierVersion
+				t.silence = operations.EarlierVersion
 			case err != nil || json.Unmarshal(body, answer) != nil:
-				t.silence = admin.NoAnswer
+				t.silence = operations.NoAnswer
 			default:
 				t.answer = answer
 			}

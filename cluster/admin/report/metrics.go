@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
-	"github.com/helenusdb/helenus/cluster/admin/system"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/cdc"
@@ -196,7 +196,7 @@ func (rep *Reporter) tableMetrics(now time.Time) []metrics.Table {
 
 func (rep *Reporter) fileMetrics(files []*table.File) *metrics.Files {
 	var sums tableSums
-	s, sizes, cells := admin.TableStats{CompressionRatio: math.NaN()}, sstable.NewSpread(), sstable.NewSpread()
+	s, sizes, cells := operations.TableStats{CompressionRatio: math.NaN()}, sstable.NewSpread(), sstable.NewSpread()
 	for _, f := range files {
 		sums.add(&s, f)
 		sizes.Merge(f.Reader().Statistics().Stats.Partitions())

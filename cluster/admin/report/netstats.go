@@ -6,6 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // NetStats implements admin.Meter.
@@ -38,8 +39,8 @@ var monitoredVerbs = []messaging.Verb{
 
 // PoolStats implements admin.Meter. Helenus has no thread pools, so it reports its work under the names of Cassandra's
 // pools.
-func (rep *Reporter) PoolStats() admin.PoolStats {
-	mutation, read, flush := admin.Pool{Name: "MutationStage"}, admin.Pool{Name: "ReadStage"}, admin.Pool{Name: "MemtableFlushWriter"}
+func (rep *Reporter) PoolStats() operations.PoolStats {
+	mutation, read, flush := operations.Pool{Name: "MutationStage"}, operations.Pool{Name: "ReadStage"}, operations.Pool{Name: "MemtableFlushWriter"}
 	for _, t := range rep.opts.Engine.Tables() {
 		if s, err := rep.opts.Engine.TableStats(t.ID); err == nil { // an error means that the table was dropped meanwhile
 			mutation.Completed += s.WriteCount
@@ -48,8 +49,8 @@ func (rep *Reporter) PoolStats() admin.PoolStats {
 			flush.Pending += s.PendingFlushes
 		}
 	}
-	s := admin.PoolStats{Pools: []admin.Pool{mutation, read}}
-	response, counter, gossip := admin.Pool{Name: "RequestResponseStage"}, admin.Pool{Name: "CounterMutationStage"}, admin.Pool{Name: "GossipStage"}
+	s := operations.PoolStats{Pools: []operations.Pool{mutation, read}}
+	response, counter, gossip := operations.Pool{Name: "RequestResponseStage"}, operations.Pool{Name: "CounterMutationStage"}, operations.Pool{Name: "GossipStage"}
 	if p := rep.opts.Peers; p != nil {
 		for _, v := range p.Verbs() {
 			response.Completed += v.Answer.Count
@@ -63,11 +64,11 @@ func (rep *Reporter) PoolStats() admin.PoolStats {
 		}
 	}
 	for _, verb := range monitoredVerbs {
-		if name := verb.String(); !slices.ContainsFunc(s.Verbs, func(w admin.VerbWait) bool { return w.Verb == name }) {
-			s.Verbs = append(s.Verbs, admin.VerbWait{Verb: name})
+		if name := verb.String(); !slices.ContainsFunc(s.Verbs, func(w operations.VerbWait) bool { return w.Verb == name }) {
+			s.Verbs = append(s.Verbs, operations.VerbWait{Verb: name})
 		}
 	}
-	compaction := admin.Pool{Name: "CompactionExecutor"}
+	compaction := operations.Pool{Name: "CompactionExecutor"}
 	// An error means that the node keeps its data only in memory, and so has no SSTables to compact.
 	if c, err := rep.opts.Tables.CompactionStats(); err == nil {
 		compaction.Completed, compaction.Active = c.Completed, int64(len(c.Active))
@@ -75,20 +76,20 @@ func (rep *Reporter) PoolStats() admin.PoolStats {
 			compaction.Pending += int64(p)
 		}
 	}
-	hints := admin.Pool{Name: "HintsDispatcher"}
+	hints := operations.Pool{Name: "HintsDispatcher"}
 	_, hints.Completed = rep.opts.Hints.Counts()
-	native := admin.Pool{Name: "Native-Transport-Requests"}
+	native := operations.Pool{Name: "Native-Transport-Requests"}
 	if f := rep.opts.Facts().Requests; f != nil {
 		native.Active, native.Completed = f()
 	}
-	migration := admin.Pool{Name: "MigrationStage", Completed: int64(rep.opts.Cluster.State().Epoch)}
+	migration := operations.Pool{Name: "MigrationStage", Completed: int64(rep.opts.Cluster.State().Epoch)}
 	s.Pools = append(s.Pools, response, counter, compaction, gossip, hints, migration, flush, native)
 	return s
 }
 
 // verbWait summarizes how long a verb's requests waited.
-func verbWait(v *messaging.VerbStats) admin.VerbWait {
-	w := admin.VerbWait{Verb: v.Verb.String(), Dropped: v.Dropped + v.DroppedReplies}
+func verbWait(v *messaging.VerbStats) operations.VerbWait {
+	w := operations.VerbWait{Verb: v.Verb.String(), Dropped: v.Dropped + v.DroppedReplies}
 	if p := distributed(v.Queue, 1e3); p != nil {
 		for i, micros := range p {
 			w.Waited[i] = math.Floor(micros)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
 )
 
 // SettingsOfOthers returns the checkup.SharedSettings of each other member that answers. It may be called before Open.

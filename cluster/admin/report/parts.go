@@ -5,13 +5,12 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
-	"github.com/helenusdb/helenus/cluster/admin/system"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cluster/peers/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/topology/stream"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/latency"
 )
@@ -35,9 +34,9 @@ type Parts struct {
 	}
 	Members interface {
 		Mode() string
-		Changes() []admin.RingChange
-		Owed() []admin.Debt
-		Streams() []stream.Progress
+		Changes() []operations.RingChange
+		Owed() []operations.Debt
+		Streams() []operations.StreamProgress
 		StreamedOut() bool
 	}
 	Proxy interface {
@@ -52,12 +51,12 @@ type Parts struct {
 		Unready() error
 	}
 	Tables interface {
-		CompactionStats() (admin.CompactionStats, error)
-		ListSnapshots() ([]admin.Snapshot, error)
+		CompactionStats() (operations.CompactionStats, error)
+		ListSnapshots() ([]operations.Snapshot, error)
 	}
 	BuiltViews                 func() []system.BuiltView
 	ClockWarnings, RefillWaits func() []string
-	Feeds                      func() []admin.FeedStatus
+	Feeds                      func() []operations.FeedStatus
 	NativeRunning              func() bool
 }
 
@@ -70,7 +69,7 @@ type Checked interface {
 }
 
 // Vital is a part that has figures for nodetool vitals and the web console.
-type Vital interface{ AddVitals(v *admin.Vitals) }
+type Vital interface{ AddVitals(v *operations.Vitals) }
 
 // partsAs returns the parts that implement the interface T.
 func partsAs[T any](rep *Reporter) (all []T) {

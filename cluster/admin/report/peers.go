@@ -3,17 +3,17 @@ package report
 import (
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cluster/peers/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/topology/stream"
 	"github.com/helenusdb/helenus/internal/latency"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-func (s systemSource) Gossip() []gossip.Endpoint  { return s.rep.opts.Gossiper.Endpoints() }
-func (s systemSource) Streams() []stream.Progress { return s.rep.opts.Members.Streams() }
+func (s systemSource) Gossip() []gossip.Endpoint            { return s.rep.opts.Gossiper.Endpoints() }
+func (s systemSource) Streams() []operations.StreamProgress { return s.rep.opts.Members.Streams() }
 
 // This method returns a row of connection statistics for each peer. The callback "tell" fills in the row's figures, summed over all
 // connections to that peer.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -39,7 +40,7 @@ func (in *Inspector) IsUp(host string) bool {
 func (in *Inspector) DialAdmin(host string) (net.Conn, error) {
 	x := in.member(host)
 	if x == nil || in.rep.opts.Peers == nil {
-		return nil, admin.Refused("the cluster has no node %s", host)
+		return nil, operations.Refused("the cluster has no node %s", host)
 	}
 	if !in.rep.opts.Cluster.Alive(x) {
 		return nil, admin.ErrNodeDown
@@ -49,7 +50,7 @@ func (in *Inspector) DialAdmin(host string) (net.Conn, error) {
 	case errors.Is(err, messaging.ErrEarlierVersion):
 		return nil, admin.ErrEarlierNode
 	case err != nil:
-		return nil, admin.Failed("the node cannot be reached: %v", err)
+		return nil, operations.Failed("the node cannot be reached: %v", err)
 	}
 	return c, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/peers/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -27,7 +28,7 @@ func (rep *Reporter) Ranges(keyspace string) ([]admin.RingRange, error) {
 	s := rep.opts.Cluster.State()
 	p := s.Placements.Of(keyspace)
 	if p == nil || p.Strategy.Kind == ring.Local {
-		return nil, admin.Failed("There is no ring for the keyspace: %s", keyspace)
+		return nil, operations.Failed("There is no ring for the keyspace: %s", keyspace)
 	}
 	var out []admin.RingRange
 	for _, r := range s.Topology.Ranges() {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"maps"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/statements"
@@ -93,13 +93,13 @@ func (s systemSource) Settings() map[string]string {
 	return all
 }
 
-func (s systemSource) Access() system.Access       { return supplied(s.rep.opts.Facts().Access) }
-func (s systemSource) Clients() []system.Client    { return supplied(s.rep.opts.Facts().Clients) }
-func (s systemSource) Log() []system.LogLine       { return supplied(s.rep.opts.Facts().Log) }
-func (s systemSource) Metrics() system.Metrics     { return supplied(s.rep.opts.Facts().Metrics) }
-func (s systemSource) Prepared() []system.Prepared { return supplied(s.rep.opts.Facts().Prepared) }
-func (s systemSource) Queries() []system.Query     { return supplied(s.rep.opts.Facts().Queries) }
-func (s systemSource) ThreadPools() []admin.Pool   { return s.rep.PoolStats().Pools }
+func (s systemSource) Access() system.Access          { return supplied(s.rep.opts.Facts().Access) }
+func (s systemSource) Clients() []system.Client       { return supplied(s.rep.opts.Facts().Clients) }
+func (s systemSource) Log() []system.LogLine          { return supplied(s.rep.opts.Facts().Log) }
+func (s systemSource) Metrics() system.Metrics        { return supplied(s.rep.opts.Facts().Metrics) }
+func (s systemSource) Prepared() []system.Prepared    { return supplied(s.rep.opts.Facts().Prepared) }
+func (s systemSource) Queries() []system.Query        { return supplied(s.rep.opts.Facts().Queries) }
+func (s systemSource) ThreadPools() []operations.Pool { return s.rep.PoolStats().Pools }
 
 func (s systemSource) Statements(ctx context.Context) []statements.Judged {
 	if judged := s.rep.opts.Facts().Statements; judged != nil {
@@ -116,8 +116,8 @@ func supplied[T any](f func() T) (none T) {
 	return f()
 }
 
-func (s systemSource) Caches() map[string]admin.Cache {
+func (s systemSource) Caches() map[string]operations.Cache {
 	stats := s.rep.opts.Engine.Stats()
 	key, row, chunk := s.rep.caches(&stats)
-	return map[string]admin.Cache{"chunks": chunk, "counters": {}, "keys": key, "rows": row}
+	return map[string]operations.Cache{"chunks": chunk, "counters": {}, "keys": key, "rows": row}
 }

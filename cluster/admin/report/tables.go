@@ -5,8 +5,8 @@ import (
 	"path"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/system"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/internal/latency"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -34,7 +34,7 @@ func (s systemSource) TableFigures() (out []system.TableFigures) {
 }
 
 // Snapshots implements system.Source.
-func (s systemSource) Snapshots() (out []admin.Snapshot) {
+func (s systemSource) Snapshots() (out []operations.Snapshot) {
 	all, err := s.rep.opts.Tables.ListSnapshots()
 	if err != nil {
 		s.rep.opts.Log.Error("Not all snapshots can be listed", slog.Any("reason", err))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/latency"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -21,7 +22,7 @@ func percent(part, all int64) float64 {
 }
 
 // TableStats implements admin.Reporter.
-func (rep *Reporter) TableStats(t *schema.Table) (admin.TableStats, error) {
+func (rep *Reporter) TableStats(t *schema.Table) (operations.TableStats, error) {
 	s, err := rep.tableStats(t)
 	if err != nil && rep.opts.Store.UnlessGone(t, err) == nil {
 		err = admin.ErrDropped
@@ -29,12 +30,12 @@ func (rep *Reporter) TableStats(t *schema.Table) (admin.TableStats, error) {
 	return s, err
 }
 
-func (rep *Reporter) tableStats(t *schema.Table) (admin.TableStats, error) {
+func (rep *Reporter) tableStats(t *schema.Table) (operations.TableStats, error) {
 	e, err := rep.opts.Engine.TableStats(t.ID)
 	if err != nil {
-		return admin.TableStats{}, fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
+		return operations.TableStats{}, fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
 	}
-	s := admin.TableStats{
+	s := operations.TableStats{
 		Keyspace: t.Keyspace, Table: t.Name, SSTables: e.LiveSSTableCount, SpaceLive: e.LiveDiskSpaceUsed, SpaceTotal: e.TotalDiskSpaceUsed,
 		Partitions: e.EstimatedPartitionCount, MemtableSize: e.MemtableLiveDataSize, MemtableSwitches: e.MemtableSwitchCount,
 		Reads: e.ReadCount, ReadLatency: -1, Writes: e.WriteCount, WriteLatency: -1, PendingFlushes: e.PendingFlushes,
@@ -95,7 +96,7 @@ type tableSums struct {
 	highest          int
 }
 
-func (x *tableSums) add(s *admin.TableStats, f *table.File) {
+func (x *tableSums) add(s *operations.TableStats, f *table.File) {
 	st := &f.Reader().Statistics().Stats
 	length := f.Reader().DataLength()
 	s.MaxSSTable = max(s.MaxSSTable, f.Size())
@@ -130,7 +131,7 @@ func (x *tableSums) add(s *admin.TableStats, f *table.File) {
 	x.highest = max(x.highest, f.Level())
 }
 
-func (x *tableSums) finish(s *admin.TableStats) {
+func (x *tableSums) finish(s *operations.TableStats) {
 	s.PercentRepaired = percent(s.BytesRepaired, s.BytesRepaired+s.BytesUnrepaired)
 	if x.compressed && x.length > 0 {
 		s.CompressionRatio = float64(x.stored) / float64(x.length)
@@ -168,19 +169,19 @@ func (rep *Reporter) TableHistograms(t *schema.Table) (admin.TableHistograms, er
 }
 
 // This function returns the percentiles of d in the given unit, or nil if d is empty.
-func distributed(d latency.Distribution, unit float64) *admin.Percentiles {
+func distributed(d latency.Distribution, unit float64) *operations.Percentiles {
 	if d.Count == 0 {
 		return nil
 	}
-	var p admin.Percentiles
+	var p operations.Percentiles
 	for i, v := range [...]int64{d.P50, d.P75, d.P95, d.P98, d.P99, d.Min, d.Max} {
 		p[i] = float64(v) / unit
 	}
 	return &p
 }
 
-func percentiles(s *sstable.Spread) *admin.Percentiles {
-	var p admin.Percentiles
+func percentiles(s *sstable.Spread) *operations.Percentiles {
+	var p operations.Percentiles
 	for i, share := range []float64{0.5, 0.75, 0.95, 0.98, 0.99} {
 		p[i] = float64(s.Percentile(share))
 	}

@@ -21,7 +21,7 @@ type Member struct {
 	// Shown is the node with the addresses that are shown to operators.
 	Shown    *ring.Node
 	Self, Up bool
-	// State is the node's state in nodetool status, such as NORMAL. Load is the size of its data in bytes, or admin.UnknownLoad.
+	// State is the node's state in nodetool status, such as NORMAL. Load is the size of its data in bytes, or operations.UnknownLoad.
 	State string
 	Load  int64
 }

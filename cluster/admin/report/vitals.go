@@ -6,17 +6,18 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Vitals returns the figures of all nodes.
 func (in *Inspector) Vitals(ctx context.Context) admin.ClusterVitals {
-	return admin.ClusterVitals{Nodes: sliceutil.Map(askAll[admin.Vitals](ctx, in, askVitals, vitalsTime, false), func(t told[admin.Vitals]) admin.NodeVitals {
+	return admin.ClusterVitals{Nodes: sliceutil.Map(askAll[operations.Vitals](ctx, in, askVitals, vitalsTime, false), func(t told[operations.Vitals]) admin.NodeVitals {
 		v := admin.NodeVitals{
 			Address: t.node.Internode.Addr().String(), HostID: t.node.ID.String(),
 			Self: t.node.ID == in.rep.opts.Self.ID, Silence: t.silence, Vitals: t.answer,
 		}
-		if ahead, known := in.rep.opts.Clock.Offset(t.node.ID); v.Self || known && t.silence != admin.Down {
+		if ahead, known := in.rep.opts.Clock.Offset(t.node.ID); v.Self || known && t.silence != operations.Down {
 			v.ClockAheadMS = new(ahead.Milliseconds())
 		}
 		return v
@@ -24,11 +25,11 @@ func (in *Inspector) Vitals(ctx context.Context) admin.ClusterVitals {
 }
 
 // OwnVitals returns the figures of this node.
-func (in *Inspector) OwnVitals() admin.Vitals {
+func (in *Inspector) OwnVitals() operations.Vitals {
 	rep, now := in.rep, time.Now()
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
-	v := admin.Vitals{
+	v := operations.Vitals{
 		Version: in.above.Version, At: now.UnixMilli(), Started: rep.opts.Life.Started().Unix(),
 		Uptime: int64(now.Sub(rep.opts.Life.Started()).Seconds()), InMemory: in.above.InMemory,
 		Heap: int64(memory.HeapAlloc), Memtables: rep.opts.Engine.Stats().MemtableBytes, MemoryLimit: in.above.MemoryLimit,

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/redact"
@@ -59,7 +60,7 @@ func (s *Service) ScheduleSampling(a admin.Sampling) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if slices.ContainsFunc(s.list, func(x scheduledSampling) bool { return x.Covers(a.Keyspace, a.Table) || a.Covers(x.Keyspace, x.Table) }) {
-		return admin.Argument("a sampling of these tables is scheduled already: stop it first")
+		return operations.Argument("a sampling of these tables is scheduled already: stop it first")
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	s.list = append(s.list, scheduledSampling{a, stop})
@@ -96,7 +97,7 @@ func (s *Service) StopSampling(a admin.Sampling) error {
 		}
 	}
 	if len(rest) == len(s.list) && a.Keyspace != "" {
-		return admin.Argument("no sampling of these tables is scheduled")
+		return operations.Argument("no sampling of these tables is scheduled")
 	}
 	s.list = rest
 	return nil

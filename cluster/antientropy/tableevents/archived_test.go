@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin/system"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/feed"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
@@ -17,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/messaging/loop"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cluster/peers/health/healthpart"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
@@ -153,7 +153,7 @@ func (h *Host) ChangeFeed(ctx context.Context, d *schema.FeedDef) (warnings []st
 }
 
 // RestoreFeed implements admin.Feeder.
-func (h *Host) RestoreFeed(ctx context.Context, f admin.SavedFeed) error {
+func (h *Host) RestoreFeed(ctx context.Context, f operations.SavedFeed) error {
 	_, err := h.change(ctx, func(at feed.Site) (*metadata.FeedChange, error) {
 		return feed.PlanRestore(h.opts.Cluster.Metadata(), f, at)
 	})
@@ -224,15 +224,15 @@ func onFeeds[R any](ctx context.Context, h *Host, f func(done func(R, error))) (
 }
 
 // Feeds implements admin.Feeder.
-func (h *Host) Feeds(ctx context.Context) ([]admin.FeedStatus, error) {
+func (h *Host) Feeds(ctx context.Context) ([]operations.FeedStatus, error) {
 	if len(h.opts.Cluster.Metadata().Feeds) == 0 {
-		return []admin.FeedStatus{}, nil
+		return []operations.FeedStatus{}, nil
 	}
-	return onFeeds(ctx, h, func(done func([]admin.FeedStatus, error)) { done(h.service.Statuses(), nil) })
+	return onFeeds(ctx, h, func(done func([]operations.FeedStatus, error)) { done(h.service.Statuses(), nil) })
 }
 
 // Glance returns the state of the feeds for the metrics and the console. It returns nil if the node is too busy to tell it at once.
-func (h *Host) Glance() []admin.FeedStatus {
+func (h *Host) Glance() []operations.FeedStatus {
 	ctx, cancel := context.WithTimeout(h.opts.Life, time.Second)
 	defer cancel()
 	all, _ := h.Feeds(ctx) // the next call may succeed
@@ -240,6 +240,6 @@ func (h *Host) Glance() []admin.FeedStatus {
 }
 
 // PullFeed implements admin.Feeder.
-func (h *Host) PullFeed(ctx context.Context, p admin.FeedPull) (admin.FeedBatch, error) {
-	return onFeeds(ctx, h, func(done func(admin.FeedBatch, error)) { h.service.Pull(p, done) })
+func (h *Host) PullFeed(ctx context.Context, p operations.FeedPull) (operations.FeedBatch, error) {
+	return onFeeds(ctx, h, func(done func(operations.FeedBatch, error)) { h.service.Pull(p, done) })
 }

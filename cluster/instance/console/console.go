@@ -26,6 +26,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/instance/insight"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/statements"
 	"github.com/helenusdb/helenus/internal/ram"
@@ -48,11 +49,11 @@ type Options struct {
 	Inspector Inspector
 	Insight   *insight.Service
 	// Repairs returns the repairs that this node coordinates.
-	Repairs func() []admin.RepairSession
+	Repairs func() []operations.RepairSession
 	// Sample finds the node's busiest partitions.
 	Sample func(context.Context, admin.Sampling) (admin.Samples, error)
 	// Estimate says what each compressor would make of a table.
-	Estimate func(context.Context, admin.TableArguments) (admin.CompressionEstimate, error)
+	Estimate func(context.Context, admin.TableArguments) (operations.CompressionEstimate, error)
 	// Memory is the pool that accounts for the console's copies of statements and answers.
 	Memory *ram.Pool
 	// Reach returns an error if the CQL port would currently refuse a direct connection from the visitor.
@@ -66,9 +67,9 @@ type Options struct {
 	Viewer    func(ctx context.Context, role string, from netip.Addr) statements.Viewer
 	SlowReads func() []session.SlowRead
 	// Migration returns this node's progress in a live migration.
-	Migration func() admin.MigrationProgress
+	Migration func() operations.MigrationProgress
 	// Feeds returns the state of the change feeds.
-	Feeds func() []admin.FeedStatus
+	Feeds func() []operations.FeedStatus
 }
 
 // Console implements admin.Console.
@@ -137,7 +138,7 @@ func (k *call) answer(ctx context.Context, name string) (any, error) {
 	case "hot":
 		return k.hot(ctx)
 	}
-	return nil, &refusal{http.StatusNotFound, admin.KindArgument, fmt.Sprintf("unknown call %q", name)}
+	return nil, &refusal{http.StatusNotFound, operations.KindArgument, fmt.Sprintf("unknown call %q", name)}
 }
 
 // This function decodes a JSON body into a value of type A, and calls f with that value.
@@ -156,12 +157,12 @@ func (c *Console) ServeCall(w http.ResponseWriter, r *http.Request, v admin.Visi
 	defer func() { k.account.Close() }()
 	defer c.calls.Add(-1)
 	var result any
-	err := error(&refusal{http.StatusServiceUnavailable, admin.KindFailed, "too many calls of the console at a time"})
+	err := error(&refusal{http.StatusServiceUnavailable, operations.KindFailed, "too many calls of the console at a time"})
 	if c.calls.Add(1) <= maxCalls {
 		k.body, err = io.ReadAll(charged{http.MaxBytesReader(w, r.Body, maxBody), &k.account})
 	}
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		err = &refusal{http.StatusRequestEntityTooLarge, admin.KindArgument, fmt.Sprintf("a call has at most %d MiB", maxBody>>20)}
+		err = &refusal{http.StatusRequestEntityTooLarge, operations.KindArgument, fmt.Sprintf("a call has at most %d MiB", maxBody>>20)}
 	}
 	if err == nil {
 		result, err = k.answer(r.Context(), strings.TrimPrefix(r.URL.Path, "/console/"))
@@ -215,7 +216,7 @@ const (
 func (r *refusal) Error() string { return r.Message }
 
 func badArguments(format string, args ...any) error {
-	return &refusal{http.StatusBadRequest, admin.KindArgument, "arguments: " + fmt.Sprintf(format, args...)}
+	return &refusal{http.StatusBadRequest, operations.KindArgument, "arguments: " + fmt.Sprintf(format, args...)}
 }
 
 func asRefusal(err error) *refusal {
@@ -227,8 +228,8 @@ func asRefusal(err error) *refusal {
 	} else if ok {
 		return &refusal{http.StatusOK, kindStatement, e.Message}
 	}
-	if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindArgument {
+	if e, ok := errors.AsType[*operations.Error](err); ok && e.Kind == operations.KindArgument {
 		return &refusal{http.StatusBadRequest, e.Kind, e.Message}
 	}
-	return &refusal{http.StatusInternalServerError, admin.KindFailed, err.Error()}
+	return &refusal{http.StatusInternalServerError, operations.KindFailed, err.Error()}
 }

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/client/remote"
@@ -199,7 +199,7 @@ func (k *call) login(ctx context.Context, a credentials) (loggedIn, error) {
 
 func (k *call) reach() error {
 	if err := k.opts.Reach(k.visitor); err != nil {
-		return &refusal{http.StatusOK, admin.KindRefused, err.Error()}
+		return &refusal{http.StatusOK, operations.KindRefused, err.Error()}
 	}
 	return nil
 }
@@ -235,7 +235,7 @@ func (k *call) isSuperuser(ctx context.Context, l *login) bool {
 func (k *call) needSuperuser(ctx context.Context) error {
 	l, err := k.session()
 	if err == nil && !k.isSuperuser(ctx, l) {
-		return &refusal{http.StatusOK, admin.KindRefused, "only a superuser sees the checklist, and the keys and statements of others"}
+		return &refusal{http.StatusOK, operations.KindRefused, "only a superuser sees the checklist, and the keys and statements of others"}
 	}
 	return err
 }

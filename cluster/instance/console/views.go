@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
 	"github.com/helenusdb/helenus/cluster/instance/insight"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 )
 
 // Node has the methods through which the console reads the state of a node. None of them shows partition keys or changes the node.
@@ -22,9 +23,9 @@ type Node interface {
 
 // Inspector reports on the health of this node and of the other nodes.
 type Inspector interface {
-	OwnVitals() admin.Vitals
+	OwnVitals() operations.Vitals
 	Vitals(context.Context) admin.ClusterVitals
-	Checkup(context.Context) admin.Checkup
+	Checkup(context.Context) operations.Checkup
 }
 
 const (
@@ -46,12 +47,12 @@ func (k *call) node() nodeView {
 
 type clusterView struct {
 	admin.Ring
-	Partitioner string                  `json:"partitioner"`
-	Keyspaces   []admin.Replication     `json:"keyspaces"`
-	Streams     []admin.Stream          `json:"streams,omitempty"`
-	Repairs     []admin.RepairSession   `json:"repairs"`
-	Migration   admin.MigrationProgress `json:"migration,omitzero"`
-	Feeds       []admin.FeedStatus      `json:"feeds,omitempty"`
+	Partitioner string                       `json:"partitioner"`
+	Keyspaces   []admin.Replication          `json:"keyspaces"`
+	Streams     []admin.Stream               `json:"streams,omitempty"`
+	Repairs     []operations.RepairSession   `json:"repairs"`
+	Migration   operations.MigrationProgress `json:"migration,omitzero"`
+	Feeds       []operations.FeedStatus      `json:"feeds,omitempty"`
 }
 
 func (k *call) cluster(_ context.Context, a admin.KeyspaceArguments) (clusterView, error) {
@@ -62,7 +63,7 @@ func (k *call) cluster(_ context.Context, a admin.KeyspaceArguments) (clusterVie
 }
 
 // feeds returns the state of the change feeds. The texts of a feed may name a row's key, so a node that requires logins leaves them to nodetool.
-func (k *call) feeds() []admin.FeedStatus {
+func (k *call) feeds() []operations.FeedStatus {
 	all := k.opts.Feeds()
 	for i := 0; k.opts.Superuser != nil && i < len(all); i++ {
 		for _, text := range []*string{&all[i].Reason, &all[i].Error, &all[i].LastError, &all[i].Warning} {
@@ -76,10 +77,10 @@ func (k *call) feeds() []admin.FeedStatus {
 
 // This method runs the cluster's checkup. If the node requires logins, the caller must be a superuser, as with nodetool. Otherwise no
 // session is needed, so that merely opening the page sends no CQL statement.
-func (k *call) checkup(ctx context.Context) (admin.Checkup, error) {
+func (k *call) checkup(ctx context.Context) (operations.Checkup, error) {
 	if k.opts.Superuser != nil {
 		if err := k.needSuperuser(ctx); err != nil {
-			return admin.Checkup{}, err
+			return operations.Checkup{}, err
 		}
 	}
 	return k.opts.Inspector.Checkup(ctx), nil
@@ -111,10 +112,10 @@ func (k *call) sizes(_ context.Context, a admin.KeyspaceArguments) ([]tableSize,
 }
 
 // compression estimates what each compressor would make of a table. As with nodetool, that needs a superuser if the node requires logins.
-func (k *call) compression(ctx context.Context, a admin.TableArguments) (admin.CompressionEstimate, error) {
+func (k *call) compression(ctx context.Context, a admin.TableArguments) (operations.CompressionEstimate, error) {
 	if k.opts.Superuser != nil {
 		if err := k.needSuperuser(ctx); err != nil {
-			return admin.CompressionEstimate{}, err
+			return operations.CompressionEstimate{}, err
 		}
 	}
 	return k.opts.Estimate(ctx, a)
@@ -122,7 +123,7 @@ func (k *call) compression(ctx context.Context, a admin.TableArguments) (admin.C
 
 // loadView holds this node's current vitals, and the tables that have the largest partitions.
 type loadView struct {
-	admin.Vitals
+	operations.Vitals
 	Large []tableSize `json:"large"`
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/history"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/statements"
 )
 
@@ -63,9 +64,9 @@ func (s *Service) TopQueries(ctx context.Context, a admin.QuerySelection, v stat
 	q := question{Totals: &v}
 	switch {
 	case a.Top < 0:
-		return top, admin.Argument("the number of statements cannot be negative")
+		return top, operations.Argument("the number of statements cannot be negative")
 	case a.To != 0 && (a.From == 0 || a.To < a.From):
-		return top, admin.Argument("a range of time needs a beginning that lies before its end")
+		return top, operations.Argument("a range of time needs a beginning that lies before its end")
 	case a.From != 0:
 		q = question{History: new(s.queryOf(a, v, 0))}
 		q.History.Statements = statements.Capacity

@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/history"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/statements"
 	"github.com/helenusdb/helenus/internal/redact"
@@ -46,7 +47,7 @@ func (d *diagnosis) addJSON(name string, v any, err error) {
 func (s *Service) diagnose(ctx context.Context, a admin.Profile) (admin.Diagnosis, error) {
 	var d diagnosis
 	if a.Seconds < 0 || a.Seconds > 60 {
-		return d.Diagnosis, admin.Argument("a profile takes between 0 and 60 seconds")
+		return d.Diagnosis, operations.Argument("a profile takes between 0 and 60 seconds")
 	}
 	collect := func(q question, what string) {
 		for _, t := range ask[admin.Diagnosis](ctx, s, q, answerTime+time.Duration(a.Seconds)*time.Second) {
@@ -100,7 +101,7 @@ func (d *diagnosis) addHistory(now time.Time, read func(history.Query) (*history
 		q.Fit(now, 4050)
 		report, err := read(q)
 		if report == nil && err == nil {
-			err = admin.Failed("%s", admin.NoHistory)
+			err = operations.Failed("%s", admin.NoHistory)
 		}
 		d.addJSON(name, map[string]any{"from": q.From, "to": q.To, "step": q.Step, "report": report}, err)
 	}
@@ -108,11 +109,11 @@ func (d *diagnosis) addHistory(now time.Time, read func(history.Query) (*history
 
 // withoutFindingValues removes the findings that may name the key of a row, and what looks like a value from the others. It also removes why
 // a node would not start, because earlier versions do not mark the output of a key command in that text. The node's log has the reason.
-func withoutFindingValues(c admin.Checkup) admin.Checkup {
+func withoutFindingValues(c operations.Checkup) operations.Checkup {
 	for _, check := range c.Checks {
 		for i, f := range check.Findings {
 			if check.Findings[i].Problem = redact.WithoutValues(f.Problem); check.Name == "feeds" || check.Name == "writes" || check.Name == "start" {
-				check.Findings[i] = admin.Finding{Verdict: f.Verdict, Problem: redact.Hidden}
+				check.Findings[i] = operations.Finding{Verdict: f.Verdict, Problem: redact.Hidden}
 			}
 		}
 	}

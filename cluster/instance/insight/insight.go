@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin/largest"
 	"github.com/helenusdb/helenus/cluster/admin/report"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/errorcount"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/statements"
@@ -219,7 +220,7 @@ func ask[T any](ctx context.Context, s *Service, q question, patience time.Durat
 	for _, a := range s.o.Node.Inspector.AskAll(ctx, string(text), patience, q.Known != "") {
 		t := told[T]{Asked: a.Asked}
 		if a.Silence == "" && json.Unmarshal(a.Body, &t.answer) != nil {
-			t.Silence, t.answer = admin.NoAnswer, nil
+			t.Silence, t.answer = operations.NoAnswer, nil
 		}
 		all = append(all, t)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // listedPartitions is the length of each list in Largest.
@@ -23,7 +24,7 @@ type Largest struct {
 
 // Partition has the highest figure that any replica has told, and the nodes that have listed the partition.
 type Partition struct {
-	admin.RankedPartition
+	operations.RankedPartition
 	Table string   `json:"table"`
 	Nodes []string `json:"nodes"`
 }
@@ -58,7 +59,7 @@ func (s *Service) ownLargest(ctx context.Context, a admin.StatsArguments) (admin
 // partitions holds partitions by their table and key.
 type partitions map[[2]string]Partition
 
-func (ps partitions) add(table, node string, list []admin.RankedPartition) {
+func (ps partitions) add(table, node string, list []operations.RankedPartition) {
 	for _, p := range list {
 		id := [2]string{table, p.Key}
 		p.Figure = max(p.Figure, ps[id].Figure)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -57,7 +58,7 @@ func Open(fsys vfs.FS, dir string, log *slog.Logger) *Record {
 // Note durably records a backup.
 func (r *Record) Note(n admin.BackupNote) error {
 	if len(n.Key) > maxKeyName {
-		return admin.Argument("the name of a key has at most %d bytes", maxKeyName)
+		return operations.Argument("the name of a key has at most %d bytes", maxKeyName)
 	}
 	r.writing.Lock()
 	defer r.writing.Unlock()

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -86,7 +86,7 @@ func (st *Store) Load() (bytes int64, err error) {
 func (st *Store) Compactions() (*compaction.Manager, error) {
 	m := st.opts.Engine.Compactions()
 	if m == nil {
-		return nil, admin.Unsupported("an in-memory node has no SSTables")
+		return nil, operations.Unsupported("an in-memory node has no SSTables")
 	}
 	return m, nil
 }
@@ -143,19 +143,19 @@ func ParseKey(t *schema.Table, text string) ([]byte, error) {
 	if len(t.PartitionKey) == 1 {
 		key, err := t.PartitionKey[0].Type.FromString(text)
 		if err != nil {
-			return nil, admin.Refused("%v", err)
+			return nil, operations.Refused("%v", err)
 		}
 		return key, nil
 	}
 	parts := request.SplitKeyText(text)
 	if len(parts) != len(t.PartitionKey) {
-		return nil, admin.Refused("the partition key of %s.%s has %d columns, with colons between them", t.Keyspace, t.Name, len(t.PartitionKey))
+		return nil, operations.Refused("the partition key of %s.%s has %d columns, with colons between them", t.Keyspace, t.Name, len(t.PartitionKey))
 	}
 	var key []byte
 	for i, c := range t.PartitionKey {
 		v, err := c.Type.FromString(parts[i])
 		if err != nil {
-			return nil, admin.Refused("%v", err)
+			return nil, operations.Refused("%v", err)
 		}
 		key = append(append(binary.BigEndian.AppendUint16(key, uint16(len(v))), v...), 0)
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -63,7 +63,7 @@ func (v *View) RefuseWhileMoving(t *schema.Table) error {
 		return (leaves || len(p.Pending(at)) > 0) && ring.Has(p.Writers(at), v.opts.Self.ID)
 	}
 	if slices.ContainsFunc(ends, moves) {
-		return admin.Failed("Data of keyspace %s are moving to or from this node, so imported rows could be lost. Try again when the move has ended", t.Keyspace)
+		return operations.Failed("Data of keyspace %s are moving to or from this node, so imported rows could be lost. Try again when the move has ended", t.Keyspace)
 	}
 	return nil
 }

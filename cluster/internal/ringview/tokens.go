@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -18,7 +18,7 @@ func (v *View) ParseRanges(text string) (token.Ranges, error) {
 	}
 	shape := regexp.MustCompile(`\(\s*(-?\w+)\s*,\s*(-?\w+)\s*\]`)
 	if rest := strings.Trim(shape.ReplaceAllString(text, ""), ", "); rest != "" {
-		return nil, admin.Argument("Unexpected string: %s", rest)
+		return nil, operations.Argument("Unexpected string: %s", rest)
 	}
 	var list []token.Range
 	for _, m := range shape.FindAllStringSubmatch(text, -1) {
@@ -44,7 +44,7 @@ func (v *View) ParseToken(text string) (token.Token, error) {
 	t, err := v.opts.Partitioner.Parse(text)
 	if err != nil {
 		_, name, _ := strings.Cut(v.opts.Partitioner.Class(), "dht.")
-		return t, admin.Failed("Invalid token for %s. Got %s", name, text)
+		return t, operations.Failed("Invalid token for %s. Got %s", name, text)
 	}
 	return t, nil
 }

@@ -21,7 +21,7 @@ import (
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/certs"
 	"github.com/helenusdb/helenus/cql/token"
@@ -31,7 +31,7 @@ import (
 // Options say how to reach an origin.
 type Options struct {
 	Hosts []string
-	Login admin.OriginLogin
+	Login operations.OriginLogin
 	// DC is the origin's data center that gets the requests.
 	DC          string
 	Partitioner token.Partitioner
@@ -129,7 +129,7 @@ func commonPort(addresses []string) (common int) {
 	return common
 }
 
-func tlsOptions(l admin.OriginLogin) (*gocql.SslOptions, error) {
+func tlsOptions(l operations.OriginLogin) (*gocql.SslOptions, error) {
 	if !l.TLS {
 		return nil, nil
 	}

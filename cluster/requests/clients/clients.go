@@ -6,11 +6,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/peers/gossip/gossippart"
 	"github.com/helenusdb/helenus/cluster/ring"
 )
@@ -69,11 +69,11 @@ func (cs *Service) SwitchNative(ctx context.Context, on bool) error {
 	t := cs.native.Load()
 	switch {
 	case t == nil:
-		return admin.Unsupported("this node serves no clients")
+		return operations.Unsupported("this node serves no clients")
 	case on && cs.opts.Life.Drained():
-		return admin.Failed("Cannot start native transport: the node was drained, and takes no writes until it is started again")
+		return operations.Failed("Cannot start native transport: the node was drained, and takes no writes until it is started again")
 	case on && cs.opts.Life.Retiring():
-		return admin.Failed("Unable to start native transport because the node is not in the normal state.")
+		return operations.Failed("Unable to start native transport because the node is not in the normal state.")
 	case on:
 		if err := (*t).Start(); err != nil {
 			return err

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/helenusdb/helenus/cluster/requests/stuck"
+	"github.com/helenusdb/helenus/cluster/operations/stuck"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/answer"

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
@@ -98,7 +98,7 @@ func (g *Bar) BeginRestore(keyspace string, table schema.UUID, job string) (end 
 			return nil, err
 		}
 		if err := g.checkLocked(keyspace); err != nil {
-			return nil, admin.Refused("Keyspace %v", err)
+			return nil, operations.Refused("Keyspace %v", err)
 		}
 	}
 	g.running = append(g.running, keyspace)

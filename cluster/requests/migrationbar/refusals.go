@@ -3,8 +3,8 @@ package migrationbar
 import (
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -32,7 +32,7 @@ func RefuseLateTruncation(s *metadata.State, t *schema.Table) error {
 // later compares the two clusters, it would delete those rows from this cluster.
 func RefuseImport(s *metadata.State, keyspace string) error {
 	if err := RefuseWhileMigrating(s, keyspace, "an import or a restore"); err != nil {
-		return admin.Refused("%v", err)
+		return operations.Refused("%v", err)
 	}
 	return nil
 }

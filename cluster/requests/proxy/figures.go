@@ -3,8 +3,8 @@ package proxy
 import (
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/latency"
 )
@@ -25,7 +25,7 @@ func (px *Proxy) AddMetrics(m *metrics.Node) {
 }
 
 // AddVitals implements report.Vital.
-func (px *Proxy) AddVitals(v *admin.Vitals) {
+func (px *Proxy) AddVitals(v *operations.Vitals) {
 	var read, written latency.Summary
 	times, now := &px.Times, time.Now()
 	for k := range Kind(Kinds) {
@@ -40,8 +40,8 @@ func (px *Proxy) AddVitals(v *admin.Vitals) {
 	v.Reads, v.Writes = summarize(&read), summarize(&written)
 }
 
-func summarize(s *latency.Summary) admin.Requests {
-	return admin.Requests{Count: s.Count, P50: s.Quantile(0.5) / 1e6, P99: s.Quantile(0.99) / 1e6}
+func summarize(s *latency.Summary) operations.Requests {
+	return operations.Requests{Count: s.Count, P50: s.Quantile(0.5) / 1e6, P99: s.Quantile(0.99) / 1e6}
 }
 
 // Requests returns how many reads and writes clients have sent.

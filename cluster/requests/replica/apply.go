@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/helenusdb/helenus/cluster/operations/stuck"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
-	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage"

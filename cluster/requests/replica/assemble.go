@@ -7,9 +7,9 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
 	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
+	"github.com/helenusdb/helenus/cluster/operations/stuck"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
-	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations/stuck"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
-	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/unsynced"

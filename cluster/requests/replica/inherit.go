@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 
+	"github.com/helenusdb/helenus/cluster/operations/stuck"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
-	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"

@@ -7,9 +7,9 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations/stuck"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/paxos"
-	"github.com/helenusdb/helenus/cluster/requests/stuck"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/unsynced"

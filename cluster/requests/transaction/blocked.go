@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/helenusdb/helenus/cluster/requests/stuck"
+	"github.com/helenusdb/helenus/cluster/operations/stuck"
 	"github.com/helenusdb/helenus/storage/request"
 )
 

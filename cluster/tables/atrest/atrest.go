@@ -13,7 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -115,7 +115,7 @@ func Refusal(err error) error {
 	return err
 }
 
-var errInMemory = admin.Unsupported("this node keeps its data in memory, and has no files to encrypt")
+var errInMemory = operations.Unsupported("this node keeps its data in memory, and has no files to encrypt")
 
 // Reload replaces the keys, which may be nil. It refuses keys that do not open all files, and then changes nothing. If "lost" is true, it
 // opens such files with the data keys in memory instead. The node then cannot start again before Reencrypt has finished.
@@ -130,7 +130,7 @@ func (s *Service) Reload(ctx context.Context, keys *crypt.Keyring, lost bool) er
 	}
 	c, err := s.count(ctx, keys)
 	if missing, ok := errors.AsType[*crypt.KeyError](err); ok {
-		return admin.Refused("%v%s", Refusal(err), s.lostKeyAdvice(missing))
+		return operations.Refused("%v%s", Refusal(err), s.lostKeyAdvice(missing))
 	}
 	if err == nil && keys.KeyName() != "" {
 		err = s.opts.StepUp()
@@ -157,19 +157,19 @@ func (s *Service) admit(keys *crypt.Keyring, lost bool) error {
 	present := s.opts.Disk.Keys()
 	if lost {
 		if keys.KeyName() == "" {
-			return admin.Refused("the files of a lost key need a new key in the first place of encryption_at_rest. Nothing was changed")
+			return operations.Refused("the files of a lost key need a new key in the first place of encryption_at_rest. Nothing was changed")
 		}
 		keys.Inherit(present)
 		return nil
 	}
 	// This node may be writing a file with its present key at this very moment.
 	if missing, ok := errors.AsType[*crypt.KeyError](keys.Follows(present)); ok {
-		return admin.Refused("%v. That key must stay in encryption_at_rest for now. Put the next key or the word plain before it, "+
+		return operations.Refused("%v. That key must stay in encryption_at_rest for now. Put the next key or the word plain before it, "+
 			"and run nodetool reencrypt. Nothing was changed%s", missing, s.lostKeyAdvice(missing))
 	}
 	if away := s.opts.Away(); len(away) > 0 {
 		if key := keys.Dropped(present); key != "" {
-			return admin.Refused("%s Keep the key %s until then. Nothing was changed", admin.AwayWarning(away[0]), key)
+			return operations.Refused("%s Keep the key %s until then. Nothing was changed", operations.AwayWarning(away[0]), key)
 		}
 	}
 	return nil

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/disks"
 )
@@ -19,7 +19,7 @@ import (
 type count struct {
 	at   time.Time
 	keys *crypt.Keyring
-	uses []admin.KeyUse
+	uses []operations.KeyUse
 	// away lists the data directories whose files could not be counted.
 	away []string
 	lost lostFiles
@@ -31,16 +31,16 @@ const maxPlaces = 500
 
 // count reads the header of every file. It returns the files that it has counted even after an error.
 func (s *Service) count(ctx context.Context, keys *crypt.Keyring) (*count, error) {
-	c := &count{at: time.Now(), keys: keys, uses: []admin.KeyUse{}, away: s.opts.Away()}
+	c := &count{at: time.Now(), keys: keys, uses: []operations.KeyUse{}, away: s.opts.Away()}
 	c.incomplete = len(c.away) > 0
 	err := s.opts.Disk.Survey(ctx, keys, s.Folders(), func(f crypt.Found) {
 		if f.Bytes == 0 {
 			c.incomplete = c.incomplete || s.isWorkedWith(f)
 			return
 		}
-		i := slices.IndexFunc(c.uses, func(u admin.KeyUse) bool { return u.Key == f.Key && u.Stale == f.Stale })
+		i := slices.IndexFunc(c.uses, func(u operations.KeyUse) bool { return u.Key == f.Key && u.Stale == f.Stale })
 		if i < 0 {
-			i, c.uses = len(c.uses), append(c.uses, admin.KeyUse{Key: f.Key, Stale: f.Stale})
+			i, c.uses = len(c.uses), append(c.uses, operations.KeyUse{Key: f.Key, Stale: f.Stale})
 		}
 		u := &c.uses[i]
 		u.Files, u.Bytes, u.Lost = u.Files+1, u.Bytes+f.Bytes, u.Lost || f.Lost
@@ -62,7 +62,7 @@ func (s *Service) count(ctx context.Context, keys *crypt.Keyring) (*count, error
 			}
 		}
 	})
-	slices.SortFunc(c.uses, func(a, b admin.KeyUse) int { return cmp.Compare(a.Key, b.Key) })
+	slices.SortFunc(c.uses, func(a, b operations.KeyUse) int { return cmp.Compare(a.Key, b.Key) })
 	return c, err
 }
 
@@ -108,8 +108,8 @@ func (s *Service) placeOfCopy(f crypt.Found) string {
 	return dir
 }
 
-func (c *count) summary() admin.Encryption {
-	e := admin.Encryption{Key: c.keys.KeyName()}
+func (c *count) summary() operations.Encryption {
+	e := operations.Encryption{Key: c.keys.KeyName()}
 	for _, u := range c.uses {
 		if u.Stale && u.Key == "" {
 			e.Plain += u.Files
@@ -121,28 +121,28 @@ func (c *count) summary() admin.Encryption {
 }
 
 // Status counts the files of each key.
-func (s *Service) Status(ctx context.Context) (admin.EncryptionStatus, error) {
+func (s *Service) Status(ctx context.Context) (operations.EncryptionStatus, error) {
 	if s.opts.Disk == nil {
-		return admin.EncryptionStatus{Keys: []admin.KeyUse{}}, nil
+		return operations.EncryptionStatus{Keys: []operations.KeyUse{}}, nil
 	}
 	s.reloading.Lock()
 	defer s.reloading.Unlock()
 	c, err := s.count(ctx, s.opts.Disk.Keys())
 	if err != nil {
-		return admin.EncryptionStatus{}, err
+		return operations.EncryptionStatus{}, err
 	}
 	s.last.Store(c)
-	return admin.EncryptionStatus{Key: c.keys.KeyName(), Reencrypting: s.pending(), Keys: c.uses, Away: c.away}, nil
+	return operations.EncryptionStatus{Key: c.keys.KeyName(), Reencrypting: s.pending(), Keys: c.uses, Away: c.away}, nil
 }
 
 // recountAfter is the age at which a count that has found stale files is repeated, because compactions remove such files over time.
 const recountAfter = 10 * time.Minute
 
 // Summary returns the state for the metrics and the console. It does not wait for the disk, so it uses the last count.
-func (s *Service) Summary() admin.Encryption {
+func (s *Service) Summary() operations.Encryption {
 	c := s.last.Load()
 	if c == nil {
-		return admin.Encryption{}
+		return operations.Encryption{}
 	}
 	e := c.summary()
 	if e.Plain+e.OtherKeys > 0 && time.Since(c.at) > recountAfter && !s.recounting.Swap(true) {
@@ -174,4 +174,4 @@ func (s *Service) AddFacts(ctx context.Context, until time.Time, f *checkup.Fact
 }
 
 // AddVitals implements report.Vital.
-func (s *Service) AddVitals(v *admin.Vitals) { v.Encryption = s.Summary() }
+func (s *Service) AddVitals(v *operations.Vitals) { v.Encryption = s.Summary() }

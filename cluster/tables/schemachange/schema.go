@@ -14,13 +14,13 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cluster/peers/health"
 	"github.com/helenusdb/helenus/cluster/peers/health/healthpart"
@@ -289,13 +289,13 @@ func (ss *Changer) CreateMissing(ctx context.Context, c schema.Change) error {
 			k := s.Keyspaces.At(c.Keyspace)
 			e, exists = c.Event(), k != nil && k.Notes[c.Of] != schema.Note{}
 		default:
-			err = admin.Argument("the change creates nothing")
+			err = operations.Argument("the change creates nothing")
 		}
 		switch {
 		case exists:
 			return schema.Result{NoOp: true}, nil
 		case err == nil && (schema.IsSystem(e.Keyspace) || !plainName(e.Keyspace)):
-			err = admin.Argument("nothing can be created in keyspace %q", e.Keyspace)
+			err = operations.Argument("nothing can be created in keyspace %q", e.Keyspace)
 		}
 		return schema.Result{Change: c, Events: []schema.Event{e}}, err
 	})
@@ -313,13 +313,13 @@ func plainName(name string) bool {
 func checkNewTable(s *schema.Snapshot, env *schema.Env, t *schema.Table) error {
 	switch other := s.ByID.At(t.ID); {
 	case !plainName(t.Name) || slices.ContainsFunc(t.Indexes, func(x *schema.Index) bool { return !plainName(x.Name) }):
-		return admin.Argument("table %q or one of its indexes has an invalid name", t.Name)
+		return operations.Argument("table %q or one of its indexes has an invalid name", t.Name)
 	case other != nil:
-		return admin.Refused("%s.%s has the id of %s.%s", t.Keyspace, t.Name, other.Keyspace, other.Name)
+		return operations.Refused("%s.%s has the id of %s.%s", t.Keyspace, t.Name, other.Keyspace, other.Name)
 	case t.View != nil && !env.Views:
-		return admin.Refused("%s.%s is a materialized view: set materialized_views_enabled", t.Keyspace, t.Name)
+		return operations.Refused("%s.%s is a materialized view: set materialized_views_enabled", t.Keyspace, t.Name)
 	case t.View != nil && s.ByID.At(t.View.Base) == nil:
-		return admin.Refused("the base table of %s.%s does not exist", t.Keyspace, t.Name)
+		return operations.Refused("the base table of %s.%s does not exist", t.Keyspace, t.Name)
 	}
 	return nil
 }

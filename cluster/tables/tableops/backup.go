@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/feed"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -27,21 +27,21 @@ import (
 )
 
 // Layout implements admin.Archiver.
-func (ops *Service) Layout() admin.Layout {
+func (ops *Service) Layout() operations.Layout {
 	s := ops.opts.Cluster.State()
-	l := admin.Layout{
+	l := operations.Layout{
 		Host: ops.opts.Self.ID, Cluster: s.Cluster.Name, ClusterID: s.Cluster.ID, Partitioner: s.Cluster.Partitioner, Epoch: s.Epoch,
-		Moving: !s.Meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: true,
+		Moving: !s.Meta.AtRest(), Spans: map[string][]operations.Span{}, LateExpiry: true,
 		Encrypted: ops.opts.Encryption.Encrypts(),
 		Migrating: s.Meta.Migration.Keyspaces,
-		Feeds:     sliceutil.Map(s.Meta.Feeds, func(f *metadata.Feed) admin.SavedFeed { return feed.Save(s.Meta, f) }),
+		Feeds:     sliceutil.Map(s.Meta.Feeds, func(f *metadata.Feed) operations.SavedFeed { return feed.Save(s.Meta, f) }),
 	}
 	if len(l.Migrating) > 0 {
 		l.Switched = new(s.Meta.Migration.Phase == metadata.Deciding)
 	}
 	for _, x := range s.Topology.Nodes() {
 		if len(x.Tokens) > 0 {
-			l.Nodes = append(l.Nodes, admin.LayoutNode{Host: x.ID, Address: x.Internode.Addr(), DC: x.DC, Up: ops.opts.Cluster.Alive(x) && !s.Meta.IsLost(x.ID)})
+			l.Nodes = append(l.Nodes, operations.LayoutNode{Host: x.ID, Address: x.Internode.Addr(), DC: x.DC, Up: ops.opts.Cluster.Alive(x) && !s.Meta.IsLost(x.ID)})
 		}
 	}
 	l.Schema = sliceutil.Append(l.Schema, s.Snapshot.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
@@ -52,7 +52,7 @@ func (ops *Service) Layout() admin.Layout {
 	}
 	ops.addDebts(&l, s)
 	if ops.opts.Gaps.Any() {
-		l.Intact = map[schema.UUID][]admin.Span{}
+		l.Intact = map[schema.UUID][]operations.Span{}
 		for _, t := range ops.opts.Engine.Tables() {
 			if lost, p := ops.opts.Gaps.Of(t), s.Placements.Of(t.Keyspace); len(lost) > 0 && p != nil {
 				l.Intact[t.ID] = ops.spansOf(ops.ownRanges(p).Without(token.Union(ops.opts.Partitioner, lost...)))
@@ -63,8 +63,8 @@ func (ops *Service) Layout() admin.Layout {
 }
 
 // addDebts adds to a layout who owes rows, and which rows this node owes.
-func (ops *Service) addDebts(l *admin.Layout, s *ringview.State) {
-	l.Debtors, l.Held = map[string][]schema.UUID{}, map[string][]admin.Span{}
+func (ops *Service) addDebts(l *operations.Layout, s *ringview.State) {
+	l.Debtors, l.Held = map[string][]schema.UUID{}, map[string][]operations.Span{}
 	for name, debts := range s.Meta.Debts {
 		p := s.Placements.Of(name)
 		if p == nil || !s.Meta.Debts.Any(name, metadata.Owed, metadata.Doubtful) {
@@ -98,9 +98,9 @@ func (ops *Service) ownRanges(p *ring.Placement) token.Ranges {
 }
 
 // spansOf converts token ranges to their form in the admin API.
-func (ops *Service) spansOf(ranges token.Ranges) []admin.Span {
+func (ops *Service) spansOf(ranges token.Ranges) []operations.Span {
 	by := ops.opts.Partitioner
-	return sliceutil.Map(ranges, func(r token.Range) (span admin.Span) {
+	return sliceutil.Map(ranges, func(r token.Range) (span operations.Span) {
 		if r.Start != by.Min() {
 			span.Start = new(by.Format(r.Start))
 		}
@@ -111,24 +111,24 @@ func (ops *Service) spansOf(ranges token.Ranges) []admin.Span {
 	})
 }
 
-func (ops *Service) ownSpans(p *ring.Placement) []admin.Span {
-	return admin.SpansOf(p, ops.opts.Self.ID, ops.opts.Partitioner)
+func (ops *Service) ownSpans(p *ring.Placement) []operations.Span {
+	return operations.SpansOf(p, ops.opts.Self.ID, ops.opts.Partitioner)
 }
 
 // checkBackupTool refuses to give the decrypted files of a backup to a tool that knows nothing of encryption, and would store them in plain
 // text without asking the operator. Tools do not send their version. But every tool that demands --encrypt or --plain also holds its
 // snapshot, and no earlier tool does.
 func (ops *Service) checkBackupTool(tag string) error {
-	if ops.opts.Encryption.Encrypts() && strings.HasPrefix(tag, admin.BackupTagPrefix) && !ops.opts.Engine.Snapshots().IsHeld(tag) {
-		return admin.Refused("this node encrypts its files, and the backup might be plain: run helenus backup of this node's version, " +
+	if ops.opts.Encryption.Encrypts() && strings.HasPrefix(tag, operations.BackupTagPrefix) && !ops.opts.Engine.Snapshots().IsHeld(tag) {
+		return operations.Refused("this node encrypts its files, and the backup might be plain: run helenus backup of this node's version, " +
 			"with --encrypt or --plain. If you did, the backup has lost contact with this node for a while: run it again")
 	}
 	return nil
 }
 
 // SnapshotSSTables implements admin.Archiver.
-func (ops *Service) SnapshotSSTables(tag string) (admin.SSTables, error) {
-	out := admin.SSTables{Tables: []admin.TableContent{}}
+func (ops *Service) SnapshotSSTables(tag string) (operations.SSTables, error) {
+	out := operations.SSTables{Tables: []operations.TableContent{}}
 	if err := ops.checkBackupTool(tag); err != nil {
 		return out, err
 	}
@@ -142,12 +142,12 @@ func (ops *Service) SnapshotSSTables(tag string) (admin.SSTables, error) {
 		}
 		list, err := ops.opts.Engine.Snapshots().SSTables(&s)
 		if err != nil {
-			return out, admin.Failed("snapshot %s of %s.%s is no longer whole: %v", tag, s.Keyspace, s.Table, err)
+			return out, operations.Failed("snapshot %s of %s.%s is no longer whole: %v", tag, s.Keyspace, s.Table, err)
 		}
-		content := admin.TableContent{TableID: s.ID}
+		content := operations.TableContent{TableID: s.ID}
 		for _, x := range list {
 			content.SSTables = append(content.SSTables, x.Descriptor.String())
-			out.SSTables = append(out.SSTables, admin.SSTable{
+			out.SSTables = append(out.SSTables, operations.SSTable{
 				Keyspace: s.Keyspace, Table: s.Table, TableID: s.ID, Name: x.Descriptor.String(), Fingerprint: x.Fingerprint, Sizes: x.Sizes,
 				ByColumn: x.ByColumn,
 			})
@@ -163,7 +163,7 @@ func (ops *Service) HoldSnapshot(tag string, d time.Duration) {
 }
 
 // HoldTransactions implements admin.Archiver.
-func (ops *Service) HoldTransactions(ctx context.Context, h admin.Hold) error {
+func (ops *Service) HoldTransactions(ctx context.Context, h operations.Hold) error {
 	switch {
 	// The cluster has never had transactions, so other nodes may run a version that does not know this request.
 	case !ops.opts.Cluster.HasTransactions():
@@ -175,13 +175,13 @@ func (ops *Service) HoldTransactions(ctx context.Context, h admin.Hold) error {
 }
 
 // OpenSnapshotFile implements admin.Archiver.
-func (ops *Service) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int64, error) {
+func (ops *Service) OpenSnapshotFile(a operations.SnapshotFile) (io.ReadCloser, int64, error) {
 	if err := ops.checkBackupTool(a.Tag); err != nil {
 		return nil, 0, err
 	}
 	f, err := ops.opts.Engine.Snapshots().OpenFile(a.Keyspace, a.Table, a.TableID, a.Tag, a.Name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, 0, admin.Failed("snapshot %s of %s.%s has been cleared or has expired, so its backup cannot be continued: make a new one", a.Tag, a.Keyspace, a.Table)
+		return nil, 0, operations.Failed("snapshot %s of %s.%s has been cleared or has expired, so its backup cannot be continued: make a new one", a.Tag, a.Keyspace, a.Table)
 	}
 	if err != nil {
 		return nil, 0, err
@@ -198,14 +198,14 @@ func (ops *Service) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int64
 
 // restoreStaging returns the target table of a restore, and the staging area that collects the restore's files. If the table is truncated
 // or the node's ranges change, the restore gets a new staging area and begins again.
-func (ops *Service) restoreStaging(r admin.RestoreTarget) (*schema.Table, *transfer.Staging, error) {
+func (ops *Service) restoreStaging(r operations.RestoreTarget) (*schema.Table, *transfer.Staging, error) {
 	s := ops.opts.Cluster.State()
 	t := s.Snapshot.ByID.At(r.TableID)
 	if t == nil {
-		return nil, nil, admin.Refused("table %s does not exist", r.TableID)
+		return nil, nil, operations.Refused("table %s does not exist", r.TableID)
 	}
-	if !s.Meta.AtRest() || r.Spans != admin.HashSpans(ops.ownSpans(s.Placements.Of(t.Keyspace))) {
-		return nil, nil, admin.Failed("the replicas of keyspace %s have changed during the restore", t.Keyspace)
+	if !s.Meta.AtRest() || r.Spans != operations.HashSpans(ops.ownSpans(s.Placements.Of(t.Keyspace))) {
+		return nil, nil, operations.Failed("the replicas of keyspace %s have changed during the restore", t.Keyspace)
 	}
 	area, err := ops.opts.Engine.Transfers().Staging(t.ID, r.Backup, r.Spans, ops.opts.Events.EmptiedAt(t.ID))
 	if errors.Is(err, storage.ErrUnknownTable) {
@@ -215,7 +215,7 @@ func (ops *Service) restoreStaging(r admin.RestoreTarget) (*schema.Table, *trans
 }
 
 // Stage implements admin.Archiver.
-func (ops *Service) Stage(f admin.StagedFile, size int64, r io.Reader) error {
+func (ops *Service) Stage(f operations.StagedFile, size int64, r io.Reader) error {
 	_, area, err := ops.restoreStaging(f.RestoreTarget)
 	if err != nil {
 		return err
@@ -224,12 +224,12 @@ func (ops *Service) Stage(f admin.StagedFile, size int64, r io.Reader) error {
 }
 
 // Restore implements admin.Archiver.
-func (ops *Service) Restore(ctx context.Context, r admin.RestoreStep) (state admin.RestoreState, err error) {
+func (ops *Service) Restore(ctx context.Context, r operations.RestoreStep) (state operations.RestoreState, err error) {
 	t, area, err := ops.restoreStaging(r.RestoreTarget)
 	if err != nil {
 		return state, err
 	}
-	if r.Step != admin.RestoreTally && r.Step != admin.RestoreEnd {
+	if r.Step != operations.RestoreTally && r.Step != operations.RestoreEnd {
 		end, err := ops.opts.Bar.BeginRestore(t.Keyspace, t.ID, r.Backup)
 		if err != nil {
 			return state, err
@@ -237,11 +237,11 @@ func (ops *Service) Restore(ctx context.Context, r admin.RestoreStep) (state adm
 		defer end()
 	}
 	switch r.Step {
-	case admin.RestoreLook:
+	case operations.RestoreLook:
 		state.Occupied, state.Begun = area.Occupied(), area.Begun()
-	case admin.RestoreBegin:
+	case operations.RestoreBegin:
 		state.Staged, state.Imported, err = area.Begin(ctx)
-	case admin.RestoreImport:
+	case operations.RestoreImport:
 		var release func()
 		if release, err = ops.opts.Members.HoldStreams(t); err != nil {
 			return state, err
@@ -249,15 +249,15 @@ func (ops *Service) Restore(ctx context.Context, r admin.RestoreStep) (state adm
 		defer release()
 		err = area.Import(ctx, func() error { return ops.opts.Views.RefillViews(ctx, t) })
 		ops.opts.Replica.Voter().Distrust()
-	case admin.RestoreEnd:
+	case operations.RestoreEnd:
 		err = area.End(ctx)
 		ops.opts.ViewChecks.Suspect(t)
-	case admin.RestoreTally:
+	case operations.RestoreTally:
 		var all row.Tally
 		all, err = ops.Tally(ctx, t, r.Now, max(r.Latest, row.LastExpiry))
 		state.Partitions, state.Rows, state.Sum = all.Partitions, all.Rows, all.Sum
 	default:
-		err = admin.Argument("unknown step %q", r.Step)
+		err = operations.Argument("unknown step %q", r.Step)
 	}
 	return state, err
 }

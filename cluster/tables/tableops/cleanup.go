@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Cleanup implements admin.Compactor. A cleanup also runs automatically after each ring change.
-func (ops *Service) Cleanup(ctx context.Context, a admin.CleanupArguments, tables []*schema.Table) (warning string, err error) {
+func (ops *Service) Cleanup(ctx context.Context, a operations.CleanupArguments, tables []*schema.Table) (warning string, err error) {
 	if _, err := ops.opts.Store.Compactions(); err != nil {
 		return "", err
 	}
@@ -26,7 +26,7 @@ func (ops *Service) Cleanup(ctx context.Context, a admin.CleanupArguments, table
 	}
 	switch {
 	case len(ops.opts.Cluster.Metadata().Moves) > 0:
-		return "", admin.Failed("Node is involved in cluster membership changes. Not safe to run cleanup.")
+		return "", operations.Failed("Node is involved in cluster membership changes. Not safe to run cleanup.")
 	case ops.opts.Cluster.Metadata().IsOut(ops.opts.Self.ID):
 		return "The cleanup has kept all rows, because this node is no longer a member of its cluster.", nil
 	case a.GiveUpOwed:
@@ -35,7 +35,7 @@ func (ops *Service) Cleanup(ctx context.Context, a admin.CleanupArguments, table
 		err = debts.Restage(ctx, keyspaces, metadata.Owed, metadata.Doubtful)
 	}
 	if err != nil {
-		return "", admin.Failed("%v", err)
+		return "", operations.Failed("%v", err)
 	}
 	var kept []string
 	own := ops.opts.Cluster.Metadata().Debts.Of(ops.opts.Self.ID)

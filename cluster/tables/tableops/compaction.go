@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/noeffect"
@@ -22,7 +22,7 @@ import (
 )
 
 // Compact implements admin.Compactor.
-func (ops *Service) Compact(ctx context.Context, c admin.Compact, tables []*schema.Table) error {
+func (ops *Service) Compact(ctx context.Context, c operations.Compact, tables []*schema.Table) error {
 	m, err := ops.opts.Store.Compactions()
 	if err != nil {
 		return err
@@ -69,12 +69,12 @@ func (ops *Service) rangeOf(key []byte) token.Range {
 }
 
 // compactRanges returns the token ranges to compact, or nil for all.
-func (ops *Service) compactRanges(c *admin.Compact, t *schema.Table) ([]token.Range, error) {
+func (ops *Service) compactRanges(c *operations.Compact, t *schema.Table) ([]token.Range, error) {
 	p := ops.opts.Partitioner
 	if c.Partition != "" {
 		key, err := localdata.ParseKey(t, c.Partition)
 		if err != nil {
-			return nil, admin.Argument("%v", err)
+			return nil, operations.Argument("%v", err)
 		}
 		return []token.Range{ops.rangeOf(key)}, nil
 	}
@@ -85,12 +85,12 @@ func (ops *Service) compactRanges(c *admin.Compact, t *schema.Table) ([]token.Ra
 	var err error
 	if c.StartToken != "" {
 		if r.Start, err = p.Parse(c.StartToken); err != nil {
-			return nil, admin.Argument("%v", err)
+			return nil, operations.Argument("%v", err)
 		}
 	}
 	if c.EndToken != "" {
 		if r.End, err = p.Parse(c.EndToken); err != nil {
-			return nil, admin.Argument("%v", err)
+			return nil, operations.Argument("%v", err)
 		}
 	}
 	return []token.Range{r}, nil
@@ -106,7 +106,7 @@ func (ops *Service) compactFiles(ctx context.Context, m *compaction.Manager, fil
 			dir, err = ops.opts.FS.Abs(dir)
 		}
 		if err != nil {
-			return admin.Argument("%s: %v", name, err)
+			return operations.Argument("%s: %v", name, err)
 		}
 		found := false
 		for _, t := range ops.opts.Engine.Tables() {
@@ -123,7 +123,7 @@ func (ops *Service) compactFiles(ctx context.Context, m *compaction.Manager, fil
 			live.Release()
 		}
 		if !found {
-			return admin.Argument("%s is not a live SSTable", name)
+			return operations.Argument("%s is not a live SSTable", name)
 		}
 	}
 	for id, names := range chosen {
@@ -135,7 +135,7 @@ func (ops *Service) compactFiles(ctx context.Context, m *compaction.Manager, fil
 }
 
 // Rewrite implements admin.Compactor.
-func (ops *Service) Rewrite(ctx context.Context, r admin.Rewrite, tables []*schema.Table) error {
+func (ops *Service) Rewrite(ctx context.Context, r operations.Rewrite, tables []*schema.Table) error {
 	m, err := ops.opts.Store.Compactions()
 	if err != nil {
 		return err
@@ -164,7 +164,7 @@ func (ops *Service) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sche
 				err = ops.opts.Engine.PruneIndexes(ctx, t.ID)
 			}
 		default:
-			return admin.Unsupported("%s", r.Kind)
+			return operations.Unsupported("%s", r.Kind)
 		}
 		if err = ops.opts.Store.UnlessGone(t, err); err != nil {
 			return err
@@ -178,13 +178,13 @@ func (ops *Service) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sche
 const rateWindow = 15 * time.Minute
 
 // CompactionStats implements admin.Compactor.
-func (ops *Service) CompactionStats() (admin.CompactionStats, error) {
+func (ops *Service) CompactionStats() (operations.CompactionStats, error) {
 	m, err := ops.opts.Store.Compactions()
 	if err != nil {
-		return admin.CompactionStats{}, err
+		return operations.CompactionStats{}, err
 	}
 	st := m.Stats()
-	out := admin.CompactionStats{
+	out := operations.CompactionStats{
 		Compactors: m.Concurrent(), Pending: map[string]int{}, Completed: st.Completed, Compacted: st.Bytes, Aborted: st.Aborted,
 		Reduced: st.Reduced, Dropped: st.Dropped, Throughput: float64(m.Throughput()) / (1 << 20), RemainingSeconds: -1,
 	}
@@ -199,7 +199,7 @@ func (ops *Service) CompactionStats() (admin.CompactionStats, error) {
 	out.FifteenMinute = float64(recent) / min(rateWindow, max(up, time.Minute)).Minutes()
 	var left int64
 	for _, i := range append(m.Running(), ops.opts.Engine.Indexer().Running()...) {
-		out.Active = append(out.Active, admin.ActiveCompaction{
+		out.Active = append(out.Active, operations.ActiveCompaction{
 			ID: i.ID, Kind: i.Kind.String(), Keyspace: i.Keyspace, Table: i.Table, Completed: i.Completed, Total: i.Total, Unit: i.Unit,
 			SSTables: len(i.Tables), Directory: i.Directory,
 		})
@@ -214,13 +214,13 @@ func (ops *Service) CompactionStats() (admin.CompactionStats, error) {
 }
 
 // CompactionHistory implements admin.Compactor.
-func (ops *Service) CompactionHistory() ([]admin.Compaction, error) {
+func (ops *Service) CompactionHistory() ([]operations.Compaction, error) {
 	if _, err := ops.opts.Store.Compactions(); err != nil {
 		return nil, err
 	}
-	var out []admin.Compaction
+	var out []operations.Compaction
 	for _, e := range ops.opts.Engine.CompactionHistory() {
-		out = append(out, admin.Compaction{
+		out = append(out, operations.Compaction{
 			ID: e.ID, Keyspace: e.Keyspace, Table: e.Table, At: e.At.UnixMilli(), In: e.BytesIn, Out: e.BytesOut, Merged: e.Merged,
 			Properties: map[string]string{"compaction_type": e.Kind.String()},
 		})
@@ -292,7 +292,7 @@ func (ops *Service) ForceCompact(ctx context.Context, t *schema.Table, keys []st
 	for _, k := range keys {
 		v, err := localdata.ParseKey(t, k)
 		if err != nil {
-			return admin.Argument("%v", err)
+			return operations.Argument("%v", err)
 		}
 		list = append(list, v)
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/table"
 )
@@ -16,9 +16,9 @@ import (
 const sampledSSTables = 4
 
 // EstimateCompression implements admin.Compactor. It first flushes a table that has no SSTable, because only SSTables can be sampled.
-func (ops *Service) EstimateCompression(ctx context.Context, t *schema.Table) (admin.CompressionEstimate, error) {
+func (ops *Service) EstimateCompression(ctx context.Context, t *schema.Table) (operations.CompressionEstimate, error) {
 	class := t.Options.Compression["class"]
-	out := admin.CompressionEstimate{Class: class[strings.LastIndex(class, ".")+1:], Compressors: []admin.CompressorEstimate{}}
+	out := operations.CompressionEstimate{Class: class[strings.LastIndex(class, ".")+1:], Compressors: []operations.CompressorEstimate{}}
 	if stats, err := ops.opts.Engine.TableStats(t.ID); err == nil && stats.LiveSSTableCount == 0 { // Engine.Live reports a dropped table
 		if err := ops.Flush(ctx, []*schema.Table{t}); err != nil {
 			return out, err
@@ -49,7 +49,7 @@ func (ops *Service) EstimateCompression(ctx context.Context, t *schema.Table) (a
 		}
 		for i, e := range estimates {
 			if i == len(out.Compressors) {
-				out.Compressors = append(out.Compressors, admin.CompressorEstimate{Class: e.Compressor})
+				out.Compressors = append(out.Compressors, operations.CompressorEstimate{Class: e.Compressor})
 			}
 			c := &out.Compressors[i]
 			c.Bytes += int64(float64(e.Bytes) * float64(out.Uncompressed) / max(sampled, 1))

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
 	"github.com/helenusdb/helenus/cluster/migration/foreign"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/requests/migrationbar"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/archive"
@@ -38,7 +38,7 @@ func (ops *Service) RestoreLog(ctx context.Context, goal archive.Point, segments
 const hiddenAdvice = "To get those values, import into a new table that has the same columns. To go without them, run nodetool import --skip-dropped"
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.
-func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table) (r admin.ImportResult, err error) {
+func (ops *Service) Import(ctx context.Context, i operations.Import, t *schema.Table) (r operations.ImportResult, err error) {
 	parcels := ops.SetParcelsAside()
 	defer func() { r.Warning = strings.TrimSpace(parcels + "\n" + r.Warning) }()
 	end, err := ops.opts.Bar.BeginImport(t.Keyspace)
@@ -54,7 +54,7 @@ func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table)
 	if i.Refresh {
 		r.Imported, err = ops.opts.Engine.Transfers().Refresh(ctx, t.ID)
 		if errors.Is(err, transfer.ErrHidden) {
-			err = admin.Refused("Nothing was loaded, because %v. Move the files to another folder. %s", err, hiddenAdvice)
+			err = operations.Refused("Nothing was loaded, because %v. Move the files to another folder. %s", err, hiddenAdvice)
 		}
 		if release(); err == nil && r.Imported > 0 {
 			r.Warning, err = ops.afterImport(ctx, t)
@@ -76,7 +76,7 @@ func (ops *Service) Import(ctx context.Context, i admin.Import, t *schema.Table)
 	}
 	for _, dir := range i.Directories {
 		if info, err := ops.opts.FS.Stat(dir); err != nil || !info.Dir {
-			return r, admin.Refused("Directory %s does not exist", dir)
+			return r, operations.Refused("Directory %s does not exist", dir)
 		}
 	}
 	var notes []string

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/snapshot"
@@ -20,11 +20,11 @@ func (ops *Service) foldersToImport(t *schema.Table, tag string) ([]string, erro
 	found = slices.DeleteFunc(found, func(s snapshot.Snapshot) bool { return s.Keyspace != t.Keyspace || s.Table != t.Name })
 	switch len(found) {
 	case 0:
-		return nil, admin.Refused("This node has no snapshot %s of %s.%s. A TRUNCATE or DROP leaves none on a node that has no rows of the table, "+
+		return nil, operations.Refused("This node has no snapshot %s of %s.%s. A TRUNCATE or DROP leaves none on a node that has no rows of the table, "+
 			"and one with a later time on a node that learns of it late", tag, t.Keyspace, t.Name)
 	case 1:
 		return ops.snapshotFolders(found[0].Dir()), nil
 	}
 	dirs := sliceutil.Map(found, func(s snapshot.Snapshot) string { return s.Dir() })
-	return nil, admin.Refused("Several tables of this name have a snapshot %s, so import the right folder on this node: %s", tag, strings.Join(dirs, ", "))
+	return nil, operations.Refused("Several tables of this name have a snapshot %s, so import the right folder on this node: %s", tag, strings.Join(dirs, ", "))
 }

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/snapshot"

@@ -7,8 +7,8 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/longlock"
@@ -88,7 +88,7 @@ func (ops *Service) Changes() (*cdc.Log, error) {
 	if log := ops.opts.Engine.Changes(); log != nil {
 		return log, nil
 	}
-	return nil, admin.Unsupported("change data capture is off: it needs cdc_enabled and a data folder")
+	return nil, operations.Unsupported("change data capture is off: it needs cdc_enabled and a data folder")
 }
 
 // Flush implements admin.Maintainer.
@@ -102,18 +102,18 @@ func (ops *Service) Flush(ctx context.Context, tables []*schema.Table) error {
 }
 
 // InvalidateCache implements admin.Maintainer.
-func (ops *Service) InvalidateCache(kind admin.CacheKind) error {
+func (ops *Service) InvalidateCache(kind operations.CacheKind) error {
 	switch kind {
-	case admin.KeyCache:
+	case operations.KeyCache:
 		ops.opts.Engine.Cache().ClearKeys()
-	case admin.RowCache:
+	case operations.RowCache:
 		ops.opts.Engine.ClearRows()
 	}
 	return nil
 }
 
 // KeyFiles implements admin.Ringer.
-func (ops *Service) KeyFiles(t *schema.Table, key string, inHex bool) ([]admin.KeyFile, error) {
+func (ops *Service) KeyFiles(t *schema.Table, key string, inHex bool) ([]operations.KeyFile, error) {
 	k, err := hex.DecodeString(key)
 	if !inHex {
 		k, err = localdata.ParseKey(t, key)
@@ -124,14 +124,14 @@ func (ops *Service) KeyFiles(t *schema.Table, key string, inHex bool) ([]admin.K
 	if t.Virtual {
 		return nil, nil
 	}
-	var out []admin.KeyFile
+	var out []operations.KeyFile
 	var failed error
 	err = ops.opts.Store.EachLive(t, func(f *table.File) {
 		part, err := f.Reader().Self().Lookup(k, []row.Slice{}, false)
 		if err != nil {
 			failed = err
 		} else if part != nil {
-			out = append(out, admin.KeyFile{Name: ops.opts.Disks.Real(path.Join(f.Dir(), f.Descriptor().File("Data.db"))), Level: f.Level()})
+			out = append(out, operations.KeyFile{Name: ops.opts.Disks.Real(path.Join(f.Dir(), f.Descriptor().File("Data.db"))), Level: f.Level()})
 		}
 	})
 	err = cmp.Or(err, failed)

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -18,7 +18,7 @@ import (
 )
 
 // Scrub implements admin.Scrubber.
-func (ops *Service) Scrub(ctx context.Context, a admin.ScrubArguments, tables []*schema.Table) (all []admin.GivenUp, err error) {
+func (ops *Service) Scrub(ctx context.Context, a operations.ScrubArguments, tables []*schema.Table) (all []operations.GivenUp, err error) {
 	m, err := ops.opts.Store.Compactions()
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func (ops *Service) scrubIndex(ctx context.Context, m *compaction.Manager, entri
 
 // spareCounters refuses a scrub that would drop the only copy of counters, unless the operator has allowed that. The counts would go on from
 // zero, and no write can set them right. Counters that have other replicas are fetched again.
-func (ops *Service) spareCounters(ctx context.Context, m *compaction.Manager, a admin.ScrubArguments, tables []*schema.Table) error {
+func (ops *Service) spareCounters(ctx context.Context, m *compaction.Manager, a operations.ScrubArguments, tables []*schema.Table) error {
 	for _, t := range tables {
 		if !t.Counter || a.SkipCorrupted {
 			continue
@@ -94,7 +94,7 @@ func (ops *Service) spareCounters(ctx context.Context, m *compaction.Manager, a 
 			if len(ops.givenUp(t, nil, []compaction.Damage{d}).Ranges) == 0 {
 				continue
 			}
-			return admin.Failed("Nothing was scrubbed, because the SSTable %s of %s.%s has damaged partitions of counters, whose counts would be lost. "+
+			return operations.Failed("Nothing was scrubbed, because the SSTable %s of %s.%s has damaged partitions of counters, whose counts would be lost. "+
 				"To give them up, run nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
 		}
 	}
@@ -103,7 +103,7 @@ func (ops *Service) spareCounters(ctx context.Context, m *compaction.Manager, a 
 
 // beginScrub does what need not wait for the rewrite, which can take hours. It gives up the rows that are already known to be lost and that
 // no other node has, so that reads of their token ranges work again at once.
-func (ops *Service) beginScrub(ctx context.Context, a admin.ScrubArguments, tables []*schema.Table) (err error) {
+func (ops *Service) beginScrub(ctx context.Context, a operations.ScrubArguments, tables []*schema.Table) (err error) {
 	if !a.NoSnapshot {
 		if err := ops.Snapshot(ctx, fmt.Sprintf("pre-scrub-%d", ops.opts.Engine.Snapshots().Stamp(time.Now())), false, 0, tables); err != nil {
 			return err
@@ -137,8 +137,8 @@ func (ops *Service) scrubTable(ctx context.Context, m *compaction.Manager, t *sc
 }
 
 // givenUp describes the damage that a scrub has found in a table, and the gaps that the table had before.
-func (ops *Service) givenUp(t *schema.Table, gaps token.Ranges, found []compaction.Damage) admin.GivenUp {
-	by, g := ops.opts.Partitioner, admin.GivenUp{Keyspace: t.Keyspace, Table: t.Name, Partitions: map[string]int{}}
+func (ops *Service) givenUp(t *schema.Table, gaps token.Ranges, found []compaction.Damage) operations.GivenUp {
+	by, g := ops.opts.Partitioner, operations.GivenUp{Keyspace: t.Keyspace, Table: t.Name, Partitions: map[string]int{}}
 	for _, d := range found {
 		g.Partitions[d.ID], gaps = d.Lost, token.Union(by, slices.Concat(d.Ranges, gaps)...)
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/storage/archive"
@@ -33,7 +33,7 @@ func (ops *Service) Snapshot(ctx context.Context, tag string, skipFlush bool, tt
 	}
 	err := ops.opts.Engine.Snapshots().Take(ctx, tag, o, localdata.IDs(tables)...)
 	if errors.Is(err, snapshot.ErrExists) {
-		return admin.Refused("%v", err)
+		return operations.Refused("%v", err)
 	}
 	// A table that is being dropped is missing from the snapshot. Wait until the table is missing from the schema too. Otherwise a backup
 	// would conclude that the table was lost.
@@ -44,9 +44,9 @@ func (ops *Service) Snapshot(ctx context.Context, tag string, skipFlush bool, tt
 }
 
 // ListSnapshots implements admin.Snapshotter.
-func (ops *Service) ListSnapshots() ([]admin.Snapshot, error) {
+func (ops *Service) ListSnapshots() ([]operations.Snapshot, error) {
 	all, err := ops.opts.Engine.Snapshots().List()
-	out := make([]admin.Snapshot, 0, len(all))
+	out := make([]operations.Snapshot, 0, len(all))
 	for i := range all {
 		out = append(out, ops.adminSnapshot(&all[i]))
 	}
@@ -54,8 +54,8 @@ func (ops *Service) ListSnapshots() ([]admin.Snapshot, error) {
 }
 
 // adminSnapshot converts a snapshot to its admin form.
-func (ops *Service) adminSnapshot(s *snapshot.Snapshot) admin.Snapshot {
-	out := admin.Snapshot{Tag: s.Tag, Keyspace: s.Keyspace, Table: s.Table, True: s.Freed, Tables: s.TablesFreed, Size: s.Size, Held: s.Held}
+func (ops *Service) adminSnapshot(s *snapshot.Snapshot) operations.Snapshot {
+	out := operations.Snapshot{Tag: s.Tag, Keyspace: s.Keyspace, Table: s.Table, True: s.Freed, Tables: s.TablesFreed, Size: s.Size, Held: s.Held}
 	if !s.Created.IsZero() {
 		out.Created = s.Created.UnixMilli()
 	}
@@ -66,7 +66,7 @@ func (ops *Service) adminSnapshot(s *snapshot.Snapshot) admin.Snapshot {
 }
 
 // ClearSnapshots implements admin.Snapshotter.
-func (ops *Service) ClearSnapshots(f func(*admin.Snapshot) bool) error {
+func (ops *Service) ClearSnapshots(f func(*operations.Snapshot) bool) error {
 	held := map[string]bool{}
 	return ops.opts.Engine.Snapshots().Clear(func(s *snapshot.Snapshot) bool {
 		shown := ops.adminSnapshot(s)

@@ -9,7 +9,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/tables/viewbuild"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -20,7 +20,7 @@ import (
 
 // VerifyTables implements admin.Maintainer. It reads every file in full, and its error names each SSTable that is at fault. A quick check
 // reads nothing, and reports the damage that the node already knows of.
-func (ops *Service) VerifyTables(ctx context.Context, v admin.Verify, tables []*schema.Table) (faults error) {
+func (ops *Service) VerifyTables(ctx context.Context, v operations.Verify, tables []*schema.Table) (faults error) {
 	for _, t := range tables {
 		ops.opts.Engine.Indexer().Verify(ctx, t.ID)
 		live, err := ops.opts.Engine.Live(t.ID)
@@ -40,7 +40,7 @@ func (ops *Service) VerifyTables(ctx context.Context, v admin.Verify, tables []*
 	return faults
 }
 
-func (ops *Service) verifyFile(ctx context.Context, v admin.Verify, t *schema.Table, f *table.File) error {
+func (ops *Service) verifyFile(ctx context.Context, v operations.Verify, t *schema.Table, f *table.File) error {
 	name, ofIndex := path.Join(f.Dir(), f.Descriptor().String()), f.Store().OfIndex
 	if v.CheckVersion && f.Outdated() {
 		return fmt.Errorf("%s is not the latest version, run upgradesstables", name)

@@ -11,13 +11,13 @@ import (
 	"log/slog"
 	"sync"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
 	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/replica"
@@ -46,7 +46,9 @@ type Options struct {
 	Events      *tableevents.Log
 	Settings    *tuning.Store
 
-	Hints interface{ PendingHints() []admin.PendingHints }
+	Hints interface {
+		PendingHints() []operations.PendingHints
+	}
 	Proxy interface {
 		Read(context.Context, *request.Read, cql.Consistency) (row.Iterator, error)
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
 	"github.com/helenusdb/helenus/cluster/instance/localring"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/internal/harness"
 )
 

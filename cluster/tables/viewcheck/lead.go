@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -27,7 +27,7 @@ var (
 )
 
 // CheckView implements admin.ViewChecker. It waits for its turn if another check is running.
-func (c *Checker) CheckView(ctx context.Context, view *schema.Table) (admin.ViewOutcome, error) {
+func (c *Checker) CheckView(ctx context.Context, view *schema.Table) (operations.ViewOutcome, error) {
 	for {
 		outcome, err := c.check(ctx, view)
 		if !errors.Is(err, errBusy) {
@@ -40,7 +40,7 @@ func (c *Checker) CheckView(ctx context.Context, view *schema.Table) (admin.View
 }
 
 // check leads one check of a view.
-func (c *Checker) check(ctx context.Context, view *schema.Table) (admin.ViewOutcome, error) {
+func (c *Checker) check(ctx context.Context, view *schema.Table) (operations.ViewOutcome, error) {
 	state := c.opts.Cluster.State()
 	l := &leader{Checker: c, id: c.opts.UUIDs.Next(), view: view, state: state, nodes: state.Topology.Nodes()}
 	l.log = c.opts.Log.With(slog.String("view", nameOf(view)))
@@ -63,7 +63,7 @@ type leader struct {
 	log       *slog.Logger
 }
 
-func (l *leader) lead(ctx context.Context) (admin.ViewOutcome, error) {
+func (l *leader) lead(ctx context.Context) (operations.ViewOutcome, error) {
 	if !ring.Has(l.nodes, l.opts.Self.ID) {
 		return "", errors.New("this node is not in the ring")
 	}
@@ -91,7 +91,7 @@ func (l *leader) lead(ctx context.Context) (admin.ViewOutcome, error) {
 	})
 	outcome, err := l.compareAndRebuild(ctx, condemned)
 	if err == nil {
-		_, err = l.ask(ctx, l.nodes, order{Step: stepConclude, Agrees: outcome != admin.ViewDiffersAgain}, nil)
+		_, err = l.ask(ctx, l.nodes, order{Step: stepConclude, Agrees: outcome != operations.ViewDiffersAgain}, nil)
 	}
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
@@ -169,11 +169,11 @@ func (l *leader) tell(ctx context.Context, steps ...step) error {
 // writes whose updates may be among the old data. The third delivers the new rows.
 var rebuildSteps = []step{stepCondemn, stepHold, stepSettle, stepClaim, stepRepair, stepSettle, stepFill, stepSettle, stepDiscard}
 
-func (l *leader) compareAndRebuild(ctx context.Context, condemned bool) (admin.ViewOutcome, error) {
+func (l *leader) compareAndRebuild(ctx context.Context, condemned bool) (operations.ViewOutcome, error) {
 	if !condemned {
 		wrong, err := l.compare(ctx)
 		if err != nil || len(wrong) == 0 {
-			return admin.ViewAgrees, err
+			return operations.ViewAgrees, err
 		}
 		l.log.Warn("A materialized view differs from its table, and is rebuilt", slog.Any("partitions_of_the_table", wrong))
 	}
@@ -183,10 +183,10 @@ func (l *leader) compareAndRebuild(ctx context.Context, condemned bool) (admin.V
 	l.log.Info("Rebuilt a materialized view")
 	wrong, err := l.compare(ctx)
 	if err != nil || len(wrong) == 0 {
-		return admin.ViewRebuilt, err
+		return operations.ViewRebuilt, err
 	}
 	l.log.Warn("A materialized view differs from its table again after its rebuild", slog.Any("partitions_of_the_table", wrong))
-	return admin.ViewDiffersAgain, nil
+	return operations.ViewDiffersAgain, nil
 }
 
 // confirmedAtOnce is how many suspect rows share one stepSettle. namedKeys is how many keys of wrong rows are logged.

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
 	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/backoff"
@@ -199,17 +199,19 @@ func (c *Checker) checkIfDue(ctx context.Context, view *schema.Table) time.Durat
 }
 
 // states describes each view, in the order of their names.
-func (c *Checker) states() (all []admin.ViewState) {
+func (c *Checker) states() (all []operations.ViewState) {
 	for id, view := range c.opts.Cluster.Schema().Views().All() {
 		known := c.recordOf(id)
-		s := admin.ViewState{
+		s := operations.ViewState{
 			Keyspace: view.Keyspace, Name: view.Name, Agreed: known.agreed,
 			Differs: max(known.differed, known.checked) > known.agreed, Late: c.untilDue(id) < -day,
 		}
 		c.update(id, func(a *attempts) { s.Failure = a.failure })
 		all = append(all, s)
 	}
-	slices.SortFunc(all, func(a, b admin.ViewState) int { return strings.Compare(a.Keyspace+"."+a.Name, b.Keyspace+"."+b.Name) })
+	slices.SortFunc(all, func(a, b operations.ViewState) int {
+		return strings.Compare(a.Keyspace+"."+a.Name, b.Keyspace+"."+b.Name)
+	})
 	return all
 }
 

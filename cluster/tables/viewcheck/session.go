@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
@@ -302,7 +302,7 @@ func (s *session) settle(ctx context.Context) error {
 		return left, err
 	}
 	hints := func(upTo int64) (bool, error) {
-		return slices.ContainsFunc(o.Hints.PendingHints(), func(p admin.PendingHints) bool { return p.Oldest <= upTo }), nil
+		return slices.ContainsFunc(o.Hints.PendingHints(), func(p operations.PendingHints) bool { return p.Oldest <= upTo }), nil
 	}
 	writes := func(int64) (bool, error) { return !o.Engine.AwaitViewWrites(), nil }
 	// Each of these can hand an update on to the next.

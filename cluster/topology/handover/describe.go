@@ -5,19 +5,19 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
 // Describe returns what each node of the cluster owes, in words for the operator.
-func (k *Keeper) Describe() (all []admin.Debt) {
+func (k *Keeper) Describe() (all []operations.Debt) {
 	s := k.state()
 	for _, name := range slices.Sorted(maps.Keys(s.Debts)) {
 		for _, holder := range s.Topology.Nodes() {
 			for _, stage := range []metadata.Stage{metadata.Owed, metadata.Doubtful} {
 				if ranges := s.Held(holder.ID, name, stage); len(ranges) > 0 {
-					all = append(all, admin.Debt{
+					all = append(all, operations.Debt{
 						HostID: holder.ID.String(), Address: s.Shown(holder).Internode.String(), Keyspace: name, Ranges: len(ranges),
 						Advice: k.advice(s, holder, k.plan(s, holder.ID, name, stage)),
 					})

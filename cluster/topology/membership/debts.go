@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/topology/handover"
 	"github.com/helenusdb/helenus/cluster/topology/mover"
@@ -37,7 +37,7 @@ func (mb *Service) SettleDebts() {
 }
 
 // Owed describes the rows that nodes keep because their owners may lack them.
-func (mb *Service) Owed() []admin.Debt { return mb.Debts.Describe() }
+func (mb *Service) Owed() []operations.Debt { return mb.Debts.Describe() }
 
 // snapshotForGood implements mover.Data.Snapshot.
 func (mb *Service) snapshotForGood(ctx context.Context, prefix string, tables []*schema.Table) (tag string, err error) {

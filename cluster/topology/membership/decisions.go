@@ -4,8 +4,8 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -23,11 +23,11 @@ func findDead(cluster members, self *ring.Node, is func(*ring.Node) bool) (*ring
 	i := slices.IndexFunc(nodes, is)
 	switch {
 	case i < 0:
-		return nil, admin.Failed("Host ID not found.")
+		return nil, operations.Failed("Host ID not found.")
 	case nodes[i].ID == self.ID:
-		return nil, admin.Failed("Cannot remove self")
+		return nil, operations.Failed("Cannot remove self")
 	case cluster.Alive(nodes[i]):
-		return nil, admin.Failed("Node %v is alive and owns this ID. Use decommission command to remove it from the ring", nodes[i].Internode)
+		return nil, operations.Failed("Node %v is alive and owns this ID. Use decommission command to remove it from the ring", nodes[i].Internode)
 	}
 	return nodes[i], nil
 }
@@ -46,7 +46,7 @@ func checkReplicasRemain(self *ring.Node, t *ring.Topology, keyspaces iter.Seq2[
 			nodes = near
 		}
 		if copies := p.Strategy.InDC(t, self.DC); nodes <= copies {
-			return admin.Refused("Unsupported operation: Not enough live nodes to maintain replication factor in keyspace %s (RF = %d, N = %d). "+
+			return operations.Refused("Unsupported operation: Not enough live nodes to maintain replication factor in keyspace %s (RF = %d, N = %d). "+
 				"Perform a forceful decommission to ignore.", name, copies, nodes)
 		}
 	}
@@ -54,7 +54,7 @@ func checkReplicasRemain(self *ring.Node, t *ring.Topology, keyspaces iter.Seq2[
 }
 
 // rebuildSources returns the replicas that the options of a rebuild allow this node to copy from.
-func rebuildSources(self *ring.Node, replicas []*ring.Node, o *admin.RebuildOptions) []*ring.Node {
+func rebuildSources(self *ring.Node, replicas []*ring.Node, o *operations.RebuildOptions) []*ring.Node {
 	return slices.DeleteFunc(slices.Clone(replicas), func(x *ring.Node) bool {
 		return x.ID == self.ID ||
 			o.DataCenter != "" && x.DC != o.DataCenter || o.ExcludeLocalDC && x.DC == self.DC ||

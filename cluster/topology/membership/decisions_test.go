@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -68,14 +68,14 @@ func TestReplicasRemain(t *testing.T) {
 func TestRebuildSources(t *testing.T) {
 	nodes := newFiveNodes()
 	for _, c := range []struct {
-		o    admin.RebuildOptions
+		o    operations.RebuildOptions
 		want []*ring.Node
 	}{
-		{admin.RebuildOptions{}, nodes[1:]},
-		{admin.RebuildOptions{DataCenter: "east"}, nodes[1:3]},
-		{admin.RebuildOptions{ExcludeLocalDC: true}, nodes[3:]},
-		{admin.RebuildOptions{Sources: []string{"127.0.1.0", "127.0.1.4:7000"}}, nodes[4:]},
-		{admin.RebuildOptions{DataCenter: "west", Sources: []string{"127.0.1.1"}}, nil},
+		{operations.RebuildOptions{}, nodes[1:]},
+		{operations.RebuildOptions{DataCenter: "east"}, nodes[1:3]},
+		{operations.RebuildOptions{ExcludeLocalDC: true}, nodes[3:]},
+		{operations.RebuildOptions{Sources: []string{"127.0.1.0", "127.0.1.4:7000"}}, nodes[4:]},
+		{operations.RebuildOptions{DataCenter: "west", Sources: []string{"127.0.1.1"}}, nil},
 	} {
 		if got := rebuildSources(nodes[0], nodes, &c.o); !slices.Equal(got, c.want) {
 			t.Errorf("%+v: got %v, want %v", c.o, got, c.want)

@@ -5,11 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/peers/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/topology/stream"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
@@ -35,10 +34,10 @@ func (mb *Service) watchMoves(m *moves) {
 }
 
 // Changes describes the progress of each running move, together with the joins that wait for it.
-func (mb *Service) Changes() (all []admin.RingChange) {
+func (mb *Service) Changes() (all []operations.RingChange) {
 	s := mb.opts.Cluster.Metadata()
 	for _, m := range s.Moves {
-		c := admin.RingChange{Operation: string(m.Kind), Keyspace: m.Keyspace, Nodes: len(m.Tokens)}
+		c := operations.RingChange{Operation: string(m.Kind), Keyspace: m.Keyspace, Nodes: len(m.Tokens)}
 		var racks []*ring.Node // one queued node of each rack, because each rack takes a further move
 		if s.Replaces(m.Node) {
 			c.Nodes = 1
@@ -75,4 +74,4 @@ func (mb *Service) slowestCopy(s *metadata.State, m *metadata.Move) (least, took
 }
 
 // Streams returns the running and the recent streams to and from this node.
-func (mb *Service) Streams() []stream.Progress { return mb.Data.Streams.Sessions() }
+func (mb *Service) Streams() []operations.StreamProgress { return mb.Data.Streams.Sessions() }

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -17,23 +17,23 @@ import (
 
 // Rebuild implements admin.Mover. It fetches the rows of this node's ranges that other replicas have and this node lacks. Source:
 // StorageService.rebuild.
-func (mb *Service) Rebuild(ctx context.Context, o admin.RebuildOptions) error {
+func (mb *Service) Rebuild(ctx context.Context, o operations.RebuildOptions) error {
 	switch dcs := mb.opts.Cluster.Datacenters(); {
 	case o.DataCenter != "" && !slices.Contains(dcs, o.DataCenter):
-		return admin.Argument("Provided datacenter '%s' is not a valid datacenter, available datacenters are: %s", o.DataCenter, strings.Join(dcs, ","))
+		return operations.Argument("Provided datacenter '%s' is not a valid datacenter, available datacenters are: %s", o.DataCenter, strings.Join(dcs, ","))
 	case o.DataCenter == mb.opts.Self.DC && o.ExcludeLocalDC:
-		return admin.Argument("Cannot set source data center to be local data center, when excludeLocalDataCenter flag is set")
+		return operations.Argument("Cannot set source data center to be local data center, when excludeLocalDataCenter flag is set")
 	case o.Tokens != "" && o.Keyspace == "":
-		return admin.Argument("Cannot specify tokens without keyspace.")
+		return operations.Argument("Cannot specify tokens without keyspace.")
 	case o.Keyspace != "" && mb.opts.Cluster.Schema().Keyspaces.At(o.Keyspace) == nil:
-		return admin.Argument("Keyspace %s does not exist", o.Keyspace)
+		return operations.Argument("Keyspace %s does not exist", o.Keyspace)
 	}
 	ranges, err := mb.opts.Cluster.ParseRanges(o.Tokens)
 	if err != nil {
 		return err
 	}
 	if o.Sources, err = mb.opts.Cluster.Resolve(ctx, o.Sources); err != nil {
-		return admin.Argument("Unknown host specified %v", err)
+		return operations.Argument("Unknown host specified %v", err)
 	}
 	var incomplete error
 	for _, name := range slices.Sorted(mb.opts.Cluster.Schema().Keyspaces.Keys()) {
@@ -57,7 +57,7 @@ func (mb *Service) Rebuild(ctx context.Context, o admin.RebuildOptions) error {
 var errRolesMissed = errors.New("all else is rebuilt, but some ranges of system_auth are not, because their sources are down. " +
 	"Run nodetool rebuild -ks system_auth when they are back")
 
-func (mb *Service) rebuildKeyspace(ctx context.Context, name string, ranges token.Ranges, o *admin.RebuildOptions) (err error) {
+func (mb *Service) rebuildKeyspace(ctx context.Context, name string, ranges token.Ranges, o *operations.RebuildOptions) (err error) {
 	s, by := mb.opts.Cluster.State(), mb.opts.Partitioner
 	p := s.Placements.Of(name)
 	if p == nil {
@@ -65,7 +65,7 @@ func (mb *Service) rebuildKeyspace(ctx context.Context, name string, ranges toke
 	}
 	own := p.Ranges(by, func(replicas []*ring.Node) bool { return ring.Has(replicas, mb.opts.Self.ID) })
 	if strange := ranges.Without(own); o.Tokens != "" && len(strange) > 0 {
-		return admin.Argument("The specified range %s is not a range that is owned by this node. Please ensure that all token ranges "+
+		return operations.Argument("The specified range %s is not a range that is owned by this node. Please ensure that all token ranges "+
 			"specified to be rebuilt belong to this node.", mb.opts.Cluster.RangeText(strange[0]))
 	}
 	what := &repair.Sweep{Pull: true, Window: mb.opts.SweepWindow}
@@ -78,7 +78,7 @@ func (mb *Service) rebuildKeyspace(ctx context.Context, name string, ranges toke
 			// System keyspaces are exempt from this check. Their default replication ignores data centers, so the chosen data center may
 			// have no replica of a range.
 			if len(sources) == 0 && len(span.Replicas) > 1 && !schema.IsSystem(name) {
-				return admin.Failed("Unable to find sufficient sources for streaming range %s in keyspace %s", mb.opts.Cluster.RangeText(r), name)
+				return operations.Failed("Unable to find sufficient sources for streaming range %s in keyspace %s", mb.opts.Cluster.RangeText(r), name)
 			}
 			if len(sources) == 0 && chosen > 0 && name == "system_auth" {
 				err = errRolesMissed
@@ -89,7 +89,7 @@ func (mb *Service) rebuildKeyspace(ctx context.Context, name string, ranges toke
 		}
 	}
 	if err := what.Run(ctx, mb.opts.Coordinator); err != nil {
-		return admin.Failed("Error while rebuilding node: %v", err)
+		return operations.Failed("Error while rebuilding node: %v", err)
 	}
 	return err
 }

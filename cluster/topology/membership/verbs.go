@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
@@ -36,7 +36,7 @@ func (mb *Service) Mode() string {
 // Join implements admin.Mover.
 func (mb *Service) Join(ctx context.Context) error {
 	if !mb.outside.CompareAndSwap(true, false) {
-		return admin.Argument("This node has already joined the ring.")
+		return operations.Argument("This node has already joined the ring.")
 	}
 	return mb.EnterRing(ctx)
 }
@@ -55,10 +55,10 @@ func (mb *Service) ResumeBootstrap(ctx context.Context) (resumed bool, err error
 	return true, errCancelled
 }
 
-var errCancelled = admin.Failed("The move was cancelled, by nodetool cancelmove or to remove a dead node first")
+var errCancelled = operations.Failed("The move was cancelled, by nodetool cancelmove or to remove a dead node first")
 
 func notNormal(mode string) error {
-	return admin.Failed("Node in %s state; wait for status to become normal or restart", mode)
+	return operations.Failed("Node in %s state; wait for status to become normal or restart", mode)
 }
 
 // Move implements admin.Mover.
@@ -73,7 +73,7 @@ func (mb *Service) Move(ctx context.Context, text string) error {
 	}
 	step := &metadata.MoveStep{Action: metadata.Relocate, Node: mb.opts.Self.ID, Token: to}
 	if mb.moves.Load() == nil && mb.opts.Cluster.Metadata().Try(step).Refused == "" {
-		return admin.Failed("A node without seeds holds all data, whatever its token is")
+		return operations.Failed("A node without seeds holds all data, whatever its token is")
 	}
 	if err := mb.beginStep(ctx, step); err != nil {
 		return err
@@ -94,7 +94,7 @@ func (mb *Service) CancelMove(ctx context.Context, id string) error {
 			return mb.beginStep(ctx, &metadata.MoveStep{Action: metadata.Cancel, Node: x.ID})
 		}
 	}
-	return admin.Failed("Host ID not found.")
+	return operations.Failed("Host ID not found.")
 }
 
 // Decommission implements admin.Mover. The node may already be leaving, for example after a restart during a decommission. In that case,
@@ -131,7 +131,7 @@ func (mb *Service) Decommission(ctx context.Context, force bool) (warning string
 	}
 	// A removal or a replacement also takes the node out of the ring, and cancels its decommission.
 	if !mb.streamedOut.Load() {
-		return "", admin.Failed("%s", mb.removedAdvice())
+		return "", operations.Failed("%s", mb.removedAdvice())
 	}
 	return warning, nil
 }
@@ -164,7 +164,7 @@ func (mb *Service) prepareLeave(ctx context.Context, step *metadata.MoveStep, fo
 	if failed != nil {
 		reason = "Handing them over has failed: " + failed.Error()
 	}
-	return admin.Refused("Unsupported operation: This node may hold the last copy of rows in these keyspaces: %s. %s. "+
+	return operations.Refused("Unsupported operation: This node may hold the last copy of rows in these keyspaces: %s. %s. "+
 		"Perform a forceful decommission to ignore.", strings.Join(keyspaces, ", "), reason)
 }
 
@@ -200,11 +200,11 @@ func (mb *Service) tryStep(ctx context.Context, step *metadata.MoveStep) (again 
 	case ctx.Err() != nil:
 		return false, ctx.Err()
 	case errors.Is(err, metadata.ErrNotApplied):
-		return false, admin.Failed("The command has timed out, because %v. See nodetool status for its result", metadata.ErrNotApplied)
+		return false, operations.Failed("The command has timed out, because %v. See nodetool status for its result", metadata.ErrNotApplied)
 	case err != nil:
-		return false, admin.Failed("No majority of the nodes that keep the cluster's metadata answered in time. %s", metadata.RecoverAdvice)
+		return false, operations.Failed("No majority of the nodes that keep the cluster's metadata answered in time. %s", metadata.RecoverAdvice)
 	case o.Refused != "" && !o.Stale:
-		return false, admin.Failed("%s", o.Refused)
+		return false, operations.Failed("%s", o.Refused)
 	}
 	return o.Stale, nil
 }
@@ -249,7 +249,7 @@ func (mb *Service) RemoveNode(ctx context.Context, id string, force bool) (warni
 	// A removal that has begun is only awaited.
 	if s := mb.opts.Cluster.Metadata(); !force && !slices.Contains(removals(s), x.ID) {
 		if keyspaces := mb.opts.Cluster.CopyCheck(s).LastCopies(x.ID); len(keyspaces) > 0 {
-			return "", admin.Refused("Node %v may hold the last copy of rows in these keyspaces: %s. Start it and decommission it, or start "+
+			return "", operations.Refused("Node %v may hold the last copy of rows in these keyspaces: %s. Start it and decommission it, or start "+
 				"the other nodes that are down. To give those rows up, run nodetool removenode --force %[1]v", x.ID, strings.Join(keyspaces, ", "))
 		}
 	}
@@ -288,7 +288,7 @@ func removals(s *metadata.State) (out []schema.UUID) {
 func (mb *Service) ForceRemoval(ctx context.Context) (warning string, err error) {
 	ids := removals(mb.opts.Cluster.Metadata())
 	if len(ids) == 0 {
-		return "", admin.Failed("No tokens to force removal on, call 'removenode' first")
+		return "", operations.Failed("No tokens to force removal on, call 'removenode' first")
 	}
 	var group errgroup.Group
 	warnings := make([]string, len(ids))

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/transfer"
@@ -19,33 +20,6 @@ const (
 	logEvery     = 30 * time.Second
 )
 
-// Progress is the state of a session.
-type Progress struct {
-	ID               schema.UUID
-	Operation        string
-	Peer             netip.AddrPort
-	Sending          bool
-	Files, FilesDone int64
-	// Bytes is the total size of the session's files, and is only an estimate until the session has ended.
-	Bytes, BytesDone int64
-	Begun, Updated   time.Time
-	Ended            bool
-	Failure          string
-}
-
-// Speed returns the session's average speed in bytes per second.
-func (p *Progress) Speed() int64 {
-	return int64(float64(p.BytesDone) / max(p.Updated.Sub(p.Begun).Seconds(), 0.001))
-}
-
-// SecondsLeft estimates how long the remaining bytes will take at the average speed. It returns 0 while the speed is unknown.
-func (p *Progress) SecondsLeft() int64 {
-	if speed := p.Speed(); speed > 0 {
-		return (p.Bytes - p.BytesDone) / speed
-	}
-	return 0
-}
-
 // tracker keeps and logs the Progress of a session.
 type tracker struct {
 	opts *Options
@@ -54,7 +28,7 @@ type tracker struct {
 	log  *slog.Logger
 
 	mu       sync.Mutex // guards the rest
-	progress Progress
+	progress operations.StreamProgress
 	logged   time.Time
 }
 
@@ -63,7 +37,7 @@ func (s *Service) trackLocked(id schema.UUID, plan Plan, peer netip.AddrPort, se
 	t := &tracker{
 		opts: &s.opts, id: id, peer: peer, logged: now,
 		log:      s.opts.Log.With(slog.String("operation", plan.Operation), slog.Any("peer", peer), slog.Bool("sending", sending)),
-		progress: Progress{ID: id, Operation: plan.Operation, Peer: peer, Sending: sending, Begun: now, Updated: now},
+		progress: operations.StreamProgress{ID: id, Operation: plan.Operation, Peer: peer, Sending: sending, Begun: now, Updated: now},
 	}
 	if len(s.history) >= keptSessions {
 		if i := slices.IndexFunc(s.history, func(t *tracker) bool { return t.get().Ended }); i >= 0 {
@@ -75,19 +49,19 @@ func (s *Service) trackLocked(id schema.UUID, plan Plan, peer netip.AddrPort, se
 }
 
 // Sessions returns the running sessions and the latest ended ones, oldest first.
-func (s *Service) Sessions() (out []Progress) {
+func (s *Service) Sessions() (out []operations.StreamProgress) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return sliceutil.Append(out, s.history, (*tracker).get)
 }
 
-func (t *tracker) get() Progress {
+func (t *tracker) get() operations.StreamProgress {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.progress
 }
 
-func (t *tracker) update(change func(*Progress)) {
+func (t *tracker) update(change func(*operations.StreamProgress)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.progress.Updated = t.opts.Now()
@@ -98,12 +72,12 @@ func (t *tracker) update(change func(*Progress)) {
 func (t *tracker) prepared(tables [][]transfer.Part) (bytes int64) {
 	parts := slices.Concat(tables...)
 	bytes = sliceutil.Sum(parts, func(p transfer.Part) int64 { return p.Bytes })
-	t.update(func(p *Progress) { p.Files, p.Bytes = int64(len(parts)), bytes })
+	t.update(func(p *operations.StreamProgress) { p.Files, p.Bytes = int64(len(parts)), bytes })
 	return bytes
 }
 
 func (t *tracker) moved(bytes int) {
-	t.update(func(p *Progress) {
+	t.update(func(p *operations.StreamProgress) {
 		p.BytesDone += int64(bytes)
 		p.Bytes = max(p.Bytes, p.BytesDone)
 		if p.Updated.Sub(t.logged) >= logEvery {
@@ -115,7 +89,7 @@ func (t *tracker) moved(bytes int) {
 }
 
 func (t *tracker) ended(err error) {
-	t.update(func(p *Progress) {
+	t.update(func(p *operations.StreamProgress) {
 		if p.Ended = true; err != nil {
 			p.Failure = err.Error()
 			// The receiver logs a busy sender itself, and tries again.

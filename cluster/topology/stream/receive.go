@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/transfer"
@@ -172,7 +173,7 @@ func (r *receiving) drain(ctx context.Context, l *link, queue []asked, tables []
 		for f := range written {
 			err := f.keep(ctx)
 			if err == nil {
-				r.update(func(p *Progress) { p.FilesDone++ })
+				r.update(func(p *operations.StreamProgress) { p.FilesDone++ })
 				err = arrived(f.table)
 			}
 			if err != nil {

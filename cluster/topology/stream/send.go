@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/transfer"
@@ -94,7 +95,7 @@ func (c *Conn) Answer(ctx context.Context) error {
 	case q.Kind == kindFile:
 		err = c.file(q.Table, q.File, q.Indexes)
 	case q.Kind == kindReceived:
-		c.session.update(func(p *Progress) { p.FilesDone++ })
+		c.session.update(func(p *operations.StreamProgress) { p.FilesDone++ })
 	case q.Kind == kindComplete:
 		c.service.end(c.session, nil)
 	case q.Kind == kindFailed:

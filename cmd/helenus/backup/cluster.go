@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
@@ -25,14 +26,14 @@ import (
 type Cluster struct {
 	nodes []*node
 	// members is the ring that Connect has found.
-	members []admin.LayoutNode
+	members []operations.LayoutNode
 	// again repeats the call of Connect.
 	again func(context.Context) (*Cluster, error)
 }
 
 type node struct {
 	*nodetool.Client
-	admin.Layout
+	operations.Layout
 	address string
 }
 
@@ -82,7 +83,7 @@ func Connect(ctx context.Context, addresses []string, access nodetool.Access, sk
 }
 
 // addMember is like add, for a client that must lead to the node x.
-func (c *Cluster) addMember(ctx context.Context, x admin.LayoutNode, address string, client *nodetool.Client) error {
+func (c *Cluster) addMember(ctx context.Context, x operations.LayoutNode, address string, client *nodetool.Client) error {
 	err := c.add(ctx, address, client)
 	if err == nil && c.node(x.Host) == nil {
 		return errors.New("another node answers at its address")
@@ -124,11 +125,11 @@ func (c *Cluster) add(ctx context.Context, address string, client *nodetool.Clie
 func (n *node) refresh(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	n.Layout = admin.Layout{}
+	n.Layout = operations.Layout{}
 	return n.Call(ctx, admin.LayoutVerb.Name, admin.Nothing{}, &n.Layout)
 }
 
-func (c *Cluster) layout() *admin.Layout { return &c.nodes[0].Layout }
+func (c *Cluster) layout() *operations.Layout { return &c.nodes[0].Layout }
 
 // keepsLateExpiry reports whether all nodes keep expiry times after 2038.
 func (c *Cluster) keepsLateExpiry() bool {
@@ -145,7 +146,7 @@ func (c *Cluster) checkExpiry(x *sstable.Reader) error {
 
 // hasAll reports whether no node of the ring was left out.
 func (c *Cluster) hasAll() bool {
-	return !slices.ContainsFunc(c.layout().Nodes, func(x admin.LayoutNode) bool { return c.node(x.Host) == nil })
+	return !slices.ContainsFunc(c.layout().Nodes, func(x operations.LayoutNode) bool { return c.node(x.Host) == nil })
 }
 
 func (c *Cluster) node(host schema.UUID) *node {
@@ -195,7 +196,7 @@ func (c *Cluster) shapeOn(n *node) (shape, error) {
 			b = schema.AppendChange(b, change)
 		}
 		for _, x := range c.nodes {
-			b = fmt.Appendln(b, admin.HashSpans(x.Spans[name]), admin.HashSpans(x.Held[name]))
+			b = fmt.Appendln(b, operations.HashSpans(x.Spans[name]), operations.HashSpans(x.Held[name]))
 		}
 		out[name] = sha256.Sum256(b)
 	}
@@ -208,7 +209,7 @@ var errOtherMembers = errors.New("a node has joined or left meanwhile")
 // schema of other keyspaces may keep changing. If atRest is set, agree also waits until no data are moving between nodes.
 func (c *Cluster) agree(ctx context.Context, keyspaces []string, atRest bool) (shape, error) {
 	sameMembers := func(n *node) bool {
-		return slices.EqualFunc(c.members, n.Nodes, func(a, b admin.LayoutNode) bool { return a.Host == b.Host })
+		return slices.EqualFunc(c.members, n.Nodes, func(a, b operations.LayoutNode) bool { return a.Host == b.Host })
 	}
 	for began := time.Now(); ; {
 		if err := c.each(func(_ int, n *node) error { return n.refresh(ctx) }); err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
@@ -59,11 +60,11 @@ func (r *restorer) compareTable(ctx context.Context, t *schema.Table) (total row
 	if r.cluster.keepsLateExpiry() {
 		latest = row.NoLocal
 	}
-	states := make([]admin.RestoreState, len(shares))
+	states := make([]operations.RestoreState, len(shares))
 	asked := make(chan error, 1)
 	go func() {
 		asked <- r.cluster.each(func(i int, n *node) error {
-			return n.Call(ctx, admin.RestoreVerb.Name, admin.RestoreStep{RestoreTarget: r.target(t, n), Step: admin.RestoreTally, Now: now, Latest: latest}, &states[i])
+			return n.Call(ctx, admin.RestoreVerb.Name, operations.RestoreStep{RestoreTarget: r.target(t, n), Step: operations.RestoreTally, Now: now, Latest: latest}, &states[i])
 		})
 	}()
 	want := make([]row.Tally, len(shares))

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/migration/foreign"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
@@ -18,10 +18,10 @@ import (
 // The ring is rebuilt from the nodes whose data folders the operator has given. Any other peer is included only if all of those nodes know
 // it, because one node's list of peers may have stale entries. Leaving a peer out is safe: the ranges of n only become larger, so no row
 // is lost.
-func ownedSpans(from *foreign.Cluster, n *foreign.Node, replication map[string]string) []admin.Span {
+func ownedSpans(from *foreign.Cluster, n *foreign.Node, replication map[string]string) []operations.Span {
 	strategy, err := ring.ParseStrategy(replication)
 	if err != nil || n.Self == nil {
-		return []admin.Span{{}}
+		return []operations.Span{{}}
 	}
 	nodes := []*ring.Node{n.Self}
 	knows := func(x *foreign.Node, peer *ring.Node) bool {
@@ -37,7 +37,7 @@ func ownedSpans(from *foreign.Cluster, n *foreign.Node, replication map[string]s
 			nodes = append(nodes, peer)
 		}
 	}
-	return admin.SpansOf(ring.NewPlacement(ring.New(nodes), strategy, n.Self), n.Self.ID, n.Partitioner)
+	return operations.SpansOf(ring.NewPlacement(ring.New(nodes), strategy, n.Self), n.Self.ID, n.Partitioner)
 }
 
 // mismatches returns a warning that names the tables for which node n has no folder, if there are any.

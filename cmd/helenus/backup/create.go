@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/backup/objectstore"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/progressbar"
@@ -157,8 +158,8 @@ func plan(ctx context.Context, c *Cluster, o *Options) (*Manifest, error) {
 	l := c.layout()
 	m := &Manifest{
 		Name: o.Name, ID: strings.ToLower(rand.Text()[:12]), Created: time.Now().UTC(), Cluster: l.Cluster, ClusterID: l.ClusterID,
-		Partitioner: l.Partitioner, Epoch: l.Epoch, Schema: l.Schema, Spans: map[schema.UUID]map[string][]admin.Span{},
-		Inventory: map[schema.UUID][]admin.TableContent{}, Feeds: l.Feeds, SkippedNodes: !c.hasAll(),
+		Partitioner: l.Partitioner, Epoch: l.Epoch, Schema: l.Schema, Spans: map[schema.UUID]map[string][]operations.Span{},
+		Inventory: map[schema.UUID][]operations.TableContent{}, Feeds: l.Feeds, SkippedNodes: !c.hasAll(),
 		LateExpiry: slices.ContainsFunc(c.nodes, func(n *node) bool { return n.LateExpiry }),
 	}
 	all := slices.DeleteFunc(slices.Sorted(maps.Keys(l.Spans)), func(name string) bool { return schema.IsSystem(name) && name != authKeyspace })
@@ -203,7 +204,7 @@ func (c *Cluster) snapshot(ctx context.Context, m *Manifest) error {
 	if err != nil {
 		return err
 	}
-	lists := make([]admin.SSTables, len(c.nodes))
+	lists := make([]operations.SSTables, len(c.nodes))
 	if err := c.each(func(i int, n *node) (err error) {
 		if err = n.Call(ctx, admin.SnapshotVerb.Name, admin.SnapshotArguments{Tag: m.tag(), Keyspaces: m.Keyspaces, TTL: int64(snapshotTTL.Seconds())}, nil); err == nil {
 			err = n.Call(ctx, admin.SnapshotSSTablesVerb.Name, admin.Tag{Tag: m.tag()}, &lists[i])
@@ -335,7 +336,7 @@ func (s *SSTable) copy(ctx context.Context, from *node, tag string, to Store, mo
 	crc, digest := crc32.NewIEEE(), new(strings.Builder)
 	also := map[string]io.Writer{sstable.CompData: crc, sstable.CompDigest: digest}
 	for c, size := range s.Sizes {
-		r, err := from.Get(ctx, "/files/snapshot", admin.SnapshotFile{Keyspace: s.Keyspace, Table: s.Table, TableID: s.TableID, Tag: tag, Name: s.file(c)})
+		r, err := from.Get(ctx, "/files/snapshot", operations.SnapshotFile{Keyspace: s.Keyspace, Table: s.Table, TableID: s.TableID, Tag: tag, Name: s.file(c)})
 		if err != nil {
 			return fmt.Errorf("node %s: %w", from.address, err)
 		}

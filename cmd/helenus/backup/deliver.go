@@ -13,7 +13,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/crypt"
@@ -65,7 +65,7 @@ func (d *delivery) put(ctx context.Context, to receiver, name string, size int64
 	to.has.mu.Lock()
 	to.has.names = append(to.has.names, name)
 	to.has.mu.Unlock()
-	return to.node.Put(ctx, "/files/staged", admin.StagedFile{RestoreTarget: d.target(d.table, to.node), Name: name}, size, r)
+	return to.node.Put(ctx, "/files/staged", operations.StagedFile{RestoreTarget: d.target(d.table, to.node), Name: name}, size, r)
 }
 
 // receipt returns the name of an empty marker file that is sent after the SSTable's data. If a node has this file, it has received its

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -56,10 +56,10 @@ func (m *Manifest) excerpt(e Excerpt, clusterSchema [][]byte, report *Report) (*
 	}
 	// The nodes' receipts are kept by this id. They must not count for the SSTables of another source.
 	id := fmt.Sprintf("%s-%.4x", m.ID, sha256.Sum256([]byte(e.Keyspace+"."+e.Table)))
-	part := &Manifest{Name: m.Name, ID: id, Partitioner: m.Partitioner, Keyspaces: []string{e.AsKeyspace}, Spans: map[schema.UUID]map[string][]admin.Span{}}
+	part := &Manifest{Name: m.Name, ID: id, Partitioner: m.Partitioner, Keyspaces: []string{e.AsKeyspace}, Spans: map[schema.UUID]map[string][]operations.Span{}}
 	part.Schema = sliceutil.Map(s.ChangesOf(e.AsKeyspace), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	for host, spans := range m.Spans {
-		part.Spans[host] = map[string][]admin.Span{e.AsKeyspace: spans[e.Keyspace]}
+		part.Spans[host] = map[string][]operations.Span{e.AsKeyspace: spans[e.Keyspace]}
 	}
 	for _, file := range m.SSTables {
 		if t := x.copies[file.TableID]; t != nil {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
@@ -20,12 +20,12 @@ var errLacking = errors.New("is incomplete")
 // This method adds to the manifest the SSTables that one node has for the given tables. Keyspace and table names are taken from the schema
 // and not from the folders. On a disk that ignores case, a folder may keep the upper and lower case of a dropped keyspace that had the
 // same name.
-func (m *Manifest) add(host schema.UUID, list admin.SSTables, tables []*schema.Table) {
+func (m *Manifest) add(host schema.UUID, list operations.SSTables, tables []*schema.Table) {
 	byID := map[schema.UUID]*schema.Table{}
 	for _, t := range tables {
 		byID[t.ID] = t
 	}
-	m.Inventory[host] = sliceutil.Filter(list.Tables, func(c admin.TableContent) bool { return byID[c.TableID] != nil })
+	m.Inventory[host] = sliceutil.Filter(list.Tables, func(c operations.TableContent) bool { return byID[c.TableID] != nil })
 	for _, x := range list.SSTables {
 		if t := byID[x.TableID]; t != nil {
 			x.Keyspace, x.Table = t.Keyspace, t.Name

@@ -27,8 +27,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/system"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -65,11 +65,11 @@ type Manifest struct {
 	Schema      [][]byte    `json:"schema"`
 	// Spans holds, by keyspace, the token ranges that each node replicated or of which it owed rows. A restore skips the rows that a node
 	// had outside these ranges.
-	Spans    map[schema.UUID]map[string][]admin.Span `json:"spans"`
-	SSTables []SSTable                               `json:"sstables"`
+	Spans    map[schema.UUID]map[string][]operations.Span `json:"spans"`
+	SSTables []SSTable                                    `json:"sstables"`
 	// Inventory lists the SSTables that each table had on each node at the moment of the snapshot. It is nil in backups by older versions
 	// of Helenus.
-	Inventory map[schema.UUID][]admin.TableContent `json:"inventory,omitempty"`
+	Inventory map[schema.UUID][]operations.TableContent `json:"inventory,omitempty"`
 	// LateExpiry says that data may expire after 2038. Older versions of Helenus would let such data expire too early, so they must refuse
 	// the backup.
 	LateExpiry bool `json:"late_expiry,omitempty"`
@@ -83,12 +83,12 @@ type Manifest struct {
 	// SkippedNodes says that the backup lacks the writes which only nodes that were down had. Earlier versions did not record that.
 	SkippedNodes bool `json:"skipped_nodes,omitempty"`
 	// Feeds lists the cluster's change feeds. It has neither their notices nor their progress.
-	Feeds []admin.SavedFeed `json:"feeds,omitempty"`
+	Feeds []operations.SavedFeed `json:"feeds,omitempty"`
 }
 
 // SSTable is an SSTable of a backup.
 type SSTable struct {
-	admin.SSTable
+	operations.SSTable
 	Host schema.UUID       `json:"host_id"`
 	Sums map[string]string `json:"sha256,omitempty"` // by component
 	// dir is set for an SSTable that is in a local folder instead of a store. For such an SSTable, Sizes has only one entry, the total
@@ -134,7 +134,7 @@ func (m *Manifest) Size() (n int64) {
 }
 
 // tag is the name of the backup's snapshot on the nodes.
-func (m *Manifest) tag() string { return admin.BackupTagPrefix + m.Name + "-" + m.ID }
+func (m *Manifest) tag() string { return operations.BackupTagPrefix + m.Name + "-" + m.ID }
 
 func (m *Manifest) key(file string) string { return path.Join(backupsFolder, m.Name, file) }
 

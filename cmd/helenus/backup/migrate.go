@@ -9,8 +9,8 @@ import (
 	"path"
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/migration/foreign"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -60,7 +60,7 @@ func Migrate(ctx context.Context, c *Cluster, from *foreign.Cluster, s *schema.S
 
 // describe builds a backup manifest for the Cassandra data folders, and returns warnings about them for the operator.
 func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings []string, err error) {
-	m := &Manifest{Partitioner: r.cluster.layout().Partitioner, Spans: map[schema.UUID]map[string][]admin.Span{}}
+	m := &Manifest{Partitioner: r.cluster.layout().Partitioner, Spans: map[schema.UUID]map[string][]operations.Span{}}
 	r.manifest = m
 	m.Schema = sliceutil.Append(m.Schema, s.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	m.Keyspaces = slices.DeleteFunc(s.KeyspaceNames(), func(name string) bool { return schema.IsSystem(name) && (name != authKeyspace || r.NoRoles) })
@@ -75,10 +75,10 @@ func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings
 	for i, n := range from.Nodes {
 		// Make up a host id, because a data folder may not contain one.
 		host := schema.UUID{byte(i >> 8), byte(i)}
-		m.Spans[host] = map[string][]admin.Span{}
+		m.Spans[host] = map[string][]operations.Span{}
 		for _, name := range keyspaces {
 			m.Spans[host][name] = ownedSpans(from, n, from.Replication[name])
-			fmt.Fprintln(id, admin.HashSpans(m.Spans[host][name]))
+			fmt.Fprintln(id, operations.HashSpans(m.Spans[host][name]))
 		}
 		warnings = append(warnings, mismatches(n, s, keyspaces)...)
 		for _, f := range n.Folders {
@@ -132,7 +132,7 @@ func listFolder(dir string, t *schema.Table, check func(*sstable.Reader) error) 
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path.Join(dir, d.String()), err)
 		}
-		out = append(out, SSTable{dir: dir, SSTable: admin.SSTable{
+		out = append(out, SSTable{dir: dir, SSTable: operations.SSTable{
 			Keyspace: t.Keyspace, Table: t.Name, TableID: t.ID, Name: d.String(), Fingerprint: content, Sizes: map[string]int64{"all": size},
 		}})
 	}

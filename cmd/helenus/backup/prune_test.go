@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -36,10 +36,10 @@ func TestSuperseded(t *testing.T) {
 		var all []*Manifest
 		kinds := strings.Fields(strings.ReplaceAll(history, "-", ""))
 		for i, kind := range kinds {
-			spans := map[string][]admin.Span{"a": nil, "b": nil, authKeyspace: nil, "system_traces": nil}
+			spans := map[string][]operations.Span{"a": nil, "b": nil, authKeyspace: nil, "system_traces": nil}
 			m := &Manifest{
 				Name: fmt.Sprint(i), Created: time.Unix(int64(i), 0), Complete: kind != "incomplete", Keyspaces: []string{"a", "b", authKeyspace},
-				Spans: map[schema.UUID]map[string][]admin.Span{{}: spans},
+				Spans: map[schema.UUID]map[string][]operations.Span{{}: spans},
 			}
 			switch kind {
 			case "one":

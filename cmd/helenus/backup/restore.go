@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -97,7 +98,7 @@ func restorePart(ctx context.Context, c *Cluster, s Store, whole, m *Manifest, o
 // rows must not reach the sinks of production.
 func (r *restorer) restoreFeeds(ctx context.Context) {
 	for _, f := range r.manifest.Feeds {
-		exists := slices.ContainsFunc(r.cluster.layout().Feeds, func(x admin.SavedFeed) bool { return x.Name == f.Name })
+		exists := slices.ContainsFunc(r.cluster.layout().Feeds, func(x operations.SavedFeed) bool { return x.Name == f.Name })
 		if exists || slices.ContainsFunc(f.Tables, func(t [2]string) bool { return !slices.Contains(r.Keyspaces, t[0]) }) {
 			continue
 		}
@@ -137,7 +138,7 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 	}
 	for _, name := range r.Keyspaces {
 		if !r.readOnly && slices.Contains(r.cluster.layout().Migrating, name) {
-			return nil, admin.Refused("Keyspace %s is being migrated, and its origin would lack these rows: wait for helenus migrate finish", name)
+			return nil, operations.Refused("Keyspace %s is being migrated, and its origin would lack these rows: wait for helenus migrate finish", name)
 		}
 		k := r.saved.Keyspaces.At(name)
 		more, err := r.missingSchema(k, r.current.Keyspaces.At(name))
@@ -163,11 +164,11 @@ func (r *restorer) checkEmpty(ctx context.Context) error {
 		if r.Merge || t.Keyspace == authKeyspace || r.current.Table(t.Keyspace, t.Name) == nil {
 			continue
 		}
-		states, err := r.step(ctx, t, admin.RestoreLook)
+		states, err := r.step(ctx, t, operations.RestoreLook)
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(states, func(s admin.RestoreState) bool { return s.Occupied }) {
+		if slices.ContainsFunc(states, func(s operations.RestoreState) bool { return s.Occupied }) {
 			return fmt.Errorf("table %s.%s has data: %s", t.Keyspace, t.Name, r.occupied)
 		}
 	}
@@ -196,7 +197,7 @@ func (r *restorer) run(ctx context.Context, changes []schema.Change) error {
 		r.Report.printf("%s.%s: %d SSTables", t.Keyspace, t.Name, len(sstables[t.ID]))
 	}
 	for _, t := range r.tables {
-		if _, err := r.step(ctx, t, admin.RestoreEnd); err != nil {
+		if _, err := r.step(ctx, t, operations.RestoreEnd); err != nil {
 			return err
 		}
 	}
@@ -204,16 +205,16 @@ func (r *restorer) run(ctx context.Context, changes []schema.Change) error {
 }
 
 // target returns the identifier by which node n knows the restore of table t.
-func (r *restorer) target(t *schema.Table, n *node) admin.RestoreTarget {
+func (r *restorer) target(t *schema.Table, n *node) operations.RestoreTarget {
 	id := cmp.Or(r.current.Table(t.Keyspace, t.Name), t).ID
-	return admin.RestoreTarget{Backup: r.manifest.ID, TableID: id, Spans: admin.HashSpans(n.Spans[t.Keyspace])}
+	return operations.RestoreTarget{Backup: r.manifest.ID, TableID: id, Spans: operations.HashSpans(n.Spans[t.Keyspace])}
 }
 
 // step runs the named step of the restore of table t on all nodes, and returns each node's state.
-func (r *restorer) step(ctx context.Context, t *schema.Table, step string) ([]admin.RestoreState, error) {
-	states := make([]admin.RestoreState, len(r.cluster.nodes))
+func (r *restorer) step(ctx context.Context, t *schema.Table, step string) ([]operations.RestoreState, error) {
+	states := make([]operations.RestoreState, len(r.cluster.nodes))
 	return states, r.cluster.each(func(i int, n *node) error {
-		return n.Call(ctx, admin.RestoreVerb.Name, admin.RestoreStep{RestoreTarget: r.target(t, n), Step: step}, &states[i])
+		return n.Call(ctx, admin.RestoreVerb.Name, operations.RestoreStep{RestoreTarget: r.target(t, n), Step: step}, &states[i])
 	})
 }
 
@@ -223,11 +224,11 @@ func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables [
 	if err != nil || !coverRing(shares) {
 		return cmp.Or(err, errors.New("its keyspace has no replicas in this cluster"))
 	}
-	states, err := r.step(ctx, t, admin.RestoreBegin)
+	states, err := r.step(ctx, t, operations.RestoreBegin)
 	if err != nil {
 		return err
 	}
-	ledgers := sliceutil.Map(states, func(s admin.RestoreState) *ledger { return &ledger{names: slices.Clone(s.Staged)} })
+	ledgers := sliceutil.Map(states, func(s operations.RestoreState) *ledger { return &ledger{names: slices.Clone(s.Staged)} })
 	err = parallel(ctx, r.Jobs, len(sstables), func(ctx context.Context, i int) error {
 		d := delivery{restorer: r, table: t, source: sstables[i], number: strconv.Itoa(i + 1)}
 		// Each byte is transferred twice: from the store, and then to the nodes.
@@ -246,7 +247,7 @@ func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables [
 	})
 	// Ask the nodes for their files again, because a TRUNCATE or another restore may have removed files that a node had received.
 	if err == nil {
-		states, err = r.step(ctx, t, admin.RestoreBegin)
+		states, err = r.step(ctx, t, operations.RestoreBegin)
 	}
 	if err != nil {
 		return err
@@ -258,6 +259,6 @@ func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables [
 		if len(ledgers[i].names) == 0 || !ledgers[i].within(states[i].Staged) {
 			return errors.New("the table was truncated, dropped or restored by somebody else meanwhile")
 		}
-		return n.Call(ctx, admin.RestoreVerb.Name, admin.RestoreStep{RestoreTarget: r.target(t, n), Step: admin.RestoreImport}, nil)
+		return n.Call(ctx, admin.RestoreVerb.Name, operations.RestoreStep{RestoreTarget: r.target(t, n), Step: operations.RestoreImport}, nil)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -18,8 +19,8 @@ func (r *restorer) bringsRoles() bool {
 
 // isUnknownVerb reports whether a node has refused a verb without arguments because its version lacks that verb.
 func isUnknownVerb(err error) bool {
-	refusal, ok := errors.AsType[*admin.Error](err)
-	return ok && refusal.Kind == admin.KindArgument
+	refusal, ok := errors.AsType[*operations.Error](err)
+	return ok && refusal.Kind == operations.KindArgument
 }
 
 // chooseRoles decides about the roles of a backup if the operator has not. A cluster may have dropped a role or revoked a permission since
@@ -35,8 +36,8 @@ func (r *restorer) chooseRoles(ctx context.Context) error {
 		return nil
 	}
 	// The cluster's roles may come from an interrupted run of this restore.
-	states, err := r.step(ctx, r.saved.Table(authKeyspace, "roles"), admin.RestoreLook)
-	if err != nil || slices.ContainsFunc(states, func(s admin.RestoreState) bool { return s.Begun }) {
+	states, err := r.step(ctx, r.saved.Table(authKeyspace, "roles"), operations.RestoreLook)
+	if err != nil || slices.ContainsFunc(states, func(s operations.RestoreState) bool { return s.Begun }) {
 		return err
 	}
 	var created admin.Roles

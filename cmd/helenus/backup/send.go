@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/migration/foreign"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -24,8 +24,8 @@ import (
 
 // Send restores the snapshot of one Cassandra node into the target cluster of a live migration. It then calls the callback "sent", which
 // reports whether all Cassandra nodes have now sent their snapshots. After an error, calling Send again continues where it stopped.
-func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node, o RestoreOptions, sent func() (last bool, err error)) (err error) {
-	m := &Manifest{ID: x.Job, Partitioner: c.layout().Partitioner, Spans: map[schema.UUID]map[string][]admin.Span{x.Host: x.Spans}}
+func Send(ctx context.Context, c *Cluster, x *operations.Shipment, from *foreign.Node, o RestoreOptions, sent func() (last bool, err error)) (err error) {
+	m := &Manifest{ID: x.Job, Partitioner: c.layout().Partitioner, Spans: map[schema.UUID]map[string][]operations.Span{x.Host: x.Spans}}
 	r := &restorer{RestoreOptions: o, cluster: c, manifest: m}
 	r.Keyspaces = c.layout().Migrating
 	if r.partitioner, err = token.ByClass(m.Partitioner); err != nil {
@@ -68,14 +68,14 @@ func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node
 	// Only the last sender may end the restore, because that also removes the files that the other senders have staged.
 	last, err := sent()
 	for i := 0; last && err == nil && i < len(r.tables); i++ {
-		_, err = r.step(ctx, r.tables[i], admin.RestoreEnd)
+		_, err = r.step(ctx, r.tables[i], operations.RestoreEnd)
 	}
 	return err
 }
 
 // jobOf returns the name under which the nodes keep their receipts for the SSTables of one table. The name depends on the content, because
 // a snapshot that was taken again has the same tag but other files.
-func jobOf(x *admin.Shipment, sstables []*SSTable) string {
+func jobOf(x *operations.Shipment, sstables []*SSTable) string {
 	h := sha256.New()
 	for _, s := range sstables {
 		fmt.Fprintln(h, s.Name, s.Fingerprint)
@@ -83,7 +83,7 @@ func jobOf(x *admin.Shipment, sstables []*SSTable) string {
 	return fmt.Sprintf("%s-%x", x.Job, h.Sum(nil)[:12])
 }
 
-// decodeTables decodes admin.Shipment.Altered, and returns the tables by their ids.
+// decodeTables decodes operations.Shipment.Altered, and returns the tables by their ids.
 func decodeTables(encoded [][]byte) (map[schema.UUID]*schema.Table, error) {
 	tables := map[schema.UUID]*schema.Table{}
 	for _, b := range encoded {
@@ -99,7 +99,7 @@ func decodeTables(encoded [][]byte) (map[schema.UUID]*schema.Table, error) {
 
 // checkFlushed removes from x.Flush the tables whose memtables were flushed for the snapshot. If tables remain, it returns an error, so
 // that the operator learns of a bad snapshot before its files are sent.
-func (r *restorer) checkFlushed(ctx context.Context, from *foreign.Node, x *admin.Shipment) error {
+func (r *restorer) checkFlushed(ctx context.Context, from *foreign.Node, x *operations.Shipment) error {
 	if x.Flush == nil {
 		r.Report.printf("Warning: an older version has named this snapshot, so nothing checks that it was taken without --skip-flush")
 		return nil
@@ -137,7 +137,7 @@ func isFolderOf(f folder.Listed, t *schema.Table) bool {
 
 // listSnapshot returns the SSTables of table t in a Cassandra node's snapshot. It fails if the snapshot's manifest.json lists an SSTable
 // that is missing. Cassandra writes manifest.json last, and the list covers all of the node's data directories.
-func (r *restorer) listSnapshot(from *foreign.Node, x *admin.Shipment, t *schema.Table) (out []*SSTable, err error) {
+func (r *restorer) listSnapshot(from *foreign.Node, x *operations.Shipment, t *schema.Table) (out []*SSTable, err error) {
 	var listed []string
 	hasManifest := false
 	for _, f := range from.Folders {

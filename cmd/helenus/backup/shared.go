@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/backup/objectstore"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -21,7 +21,7 @@ import (
 
 // Leads reports whether the node at the first address is the first member of the ring that takes part.
 func (c *Cluster) Leads() bool {
-	i := slices.IndexFunc(c.members, func(x admin.LayoutNode) bool { return c.node(x.Host) != nil })
+	i := slices.IndexFunc(c.members, func(x operations.LayoutNode) bool { return c.node(x.Host) != nil })
 	return i < 0 || c.members[i].Host == c.layout().Host
 }
 

@@ -4,17 +4,17 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// span is a token range, parsed from an admin.Span.
+// span is a token range, parsed from an operations.Span.
 type span struct{ start, end *token.Token }
 
 // spans is a list of token ranges that are in token order and do not overlap.
 type spans []span
 
-func parseSpans(p token.Partitioner, list []admin.Span) (out spans, err error) {
+func parseSpans(p token.Partitioner, list []operations.Span) (out spans, err error) {
 	parse := func(text *string) *token.Token {
 		if text == nil || err != nil {
 			return nil

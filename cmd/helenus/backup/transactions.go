@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 var errNotHeld = errors.New("transactions could not be held for the snapshot")
@@ -32,13 +33,15 @@ func (c *Cluster) betweenTransactions(ctx context.Context, m *Manifest, try int,
 	}
 	// Flush now, so that little is left to flush while transactions are paused for the snapshot.
 	for _, name := range m.Keyspaces {
-		if err := c.each(func(_ int, n *node) error { return n.Call(ctx, admin.FlushVerb.Name, admin.Names{Keyspace: name}, nil) }); err != nil {
+		if err := c.each(func(_ int, n *node) error {
+			return n.Call(ctx, admin.FlushVerb.Name, operations.Names{Keyspace: name}, nil)
+		}); err != nil {
 			return err
 		}
 	}
 	id := rand.Uint64() | 1
 	hold := func(ctx context.Context, seconds int) error {
-		if err := c.nodes[0].Call(ctx, admin.HoldTransactionsVerb.Name, admin.Hold{ID: id, Seconds: seconds}, nil); err != nil {
+		if err := c.nodes[0].Call(ctx, admin.HoldTransactionsVerb.Name, operations.Hold{ID: id, Seconds: seconds}, nil); err != nil {
 			return fmt.Errorf("%w: %w", errNotHeld, err)
 		}
 		return nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
@@ -93,7 +94,7 @@ func (cc *clusterCall) nodes() []*nodeResult { return slices.Concat(cc.groups...
 func (cc *clusterCall) choose(ctx context.Context, global *parsed) error {
 	var all admin.NodeGroups
 	err := cc.client.Call(ctx, admin.NodeGroupsVerb.Name, admin.Nothing{}, &all)
-	if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindArgument { // the verb is unknown there
+	if e, ok := errors.AsType[*operations.Error](err); ok && e.Kind == operations.KindArgument { // the verb is unknown there
 		return fmt.Errorf("%s runs an earlier version, which relays no calls: call a node that is upgraded", cc.client.address)
 	} else if err != nil {
 		return err
@@ -139,7 +140,7 @@ func (cc *clusterCall) check(ctx context.Context) bool {
 			return
 		}
 		n.Outcome, n.Error = failed, err.Error()
-		if e, answered := errors.AsType[*admin.Error](err); answered && e.Kind != admin.KindDenied {
+		if e, answered := errors.AsType[*operations.Error](err); answered && e.Kind != operations.KindDenied {
 			if cc.skipDown {
 				n.Outcome = skipped
 			} else {

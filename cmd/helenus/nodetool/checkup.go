@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -26,19 +27,19 @@ func checkup(ctx context.Context, c *call) error {
 		printCheckup(c, result)
 	}
 	switch result.Verdict {
-	case admin.Safe:
+	case operations.Safe:
 		return nil
-	case admin.Unknown:
+	case operations.Unknown:
 		return exitCode(exitUnknown)
 	}
 	return exitCode(exitUnsafe)
 }
 
-func printCheckup(c *call, result admin.Checkup) {
+func printCheckup(c *call, result operations.Checkup) {
 	line := func(verdict, name, text string) { c.printf("%-8s %-12s %s\n", verdict, name, text) }
 	for _, check := range result.Checks {
 		verdict, name := string(check.Verdict), check.Name
-		if check.Verdict == admin.Unsafe {
+		if check.Verdict == operations.Unsafe {
 			verdict = strings.ToUpper(verdict)
 		}
 		if len(check.Findings) == 0 {
@@ -55,8 +56,8 @@ func printCheckup(c *call, result admin.Checkup) {
 			}
 		}
 	}
-	with := func(v admin.Verdict) int {
-		return sliceutil.Count(result.Checks, func(check admin.Check) bool { return check.Verdict == v })
+	with := func(v operations.Verdict) int {
+		return sliceutil.Count(result.Checks, func(check operations.Check) bool { return check.Verdict == v })
 	}
-	c.printf("\n%d ok, %d unsafe, %d unknown\n", with(admin.Safe), with(admin.Unsafe), with(admin.Unknown))
+	c.printf("\n%d ok, %d unsafe, %d unknown\n", with(operations.Safe), with(operations.Unsafe), with(operations.Unknown))
 }

@@ -3,12 +3,12 @@ package nodetool
 import (
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 func TestCheckupExitCodes(t *testing.T) {
-	for verdict, want := range map[admin.Verdict]int{admin.Safe: 0, admin.Unsafe: 3, admin.Unknown: 4} {
-		n := newNode(t, map[string]any{"checkup": admin.Checkup{Verdict: verdict}})
+	for verdict, want := range map[operations.Verdict]int{operations.Safe: 0, operations.Unsafe: 3, operations.Unknown: 4} {
+		n := newNode(t, map[string]any{"checkup": operations.Checkup{Verdict: verdict}})
 		for _, args := range [][]string{{"checkup"}, {"checkup", "-F", "json"}} {
 			if code, out, errs := n.run(args...); code != want {
 				t.Errorf("%s, %v: exit %d, %s%s", verdict, args, code, out, errs)

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/dialer"
 )
 
@@ -209,7 +210,7 @@ func (c *Client) do(req *http.Request) (io.ReadCloser, error) {
 		return resp.Body, nil
 	}
 	defer resp.Body.Close()
-	e := new(admin.Error)
+	e := new(operations.Error)
 	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(e); err != nil || e.Message == "" {
 		return nil, fmt.Errorf("%s answered %s: it is not the admin endpoint of a node", c.address, resp.Status)
 	}

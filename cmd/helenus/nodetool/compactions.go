@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -91,7 +92,7 @@ func estimateCompression(ctx context.Context, c *call) error {
 	if len(c.params) != 2 {
 		return wrongUse("estimatecompression requires a keyspace and a table")
 	}
-	return show(ctx, c, admin.EstimateCompressionVerb, admin.TableArguments{Keyspace: c.params[0], Table: c.params[1]}, func(r admin.CompressionEstimate) {
+	return show(ctx, c, admin.EstimateCompressionVerb, admin.TableArguments{Keyspace: c.params[0], Table: c.params[1]}, func(r operations.CompressionEstimate) {
 		if len(r.Compressors) == 0 {
 			c.printf("%s.%s has no SSTables on this node.\n", c.params[0], c.params[1])
 			return

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 func encryptionStatus(ctx context.Context, c *call) error {
@@ -20,7 +21,7 @@ func reencrypt(ctx context.Context, c *call) error {
 const shownPlaces = 10
 
 // printEncryption prints the files of each key, and says what the operator must do before an older key can go.
-func (c *call) printEncryption(s admin.EncryptionStatus) {
+func (c *call) printEncryption(s operations.EncryptionStatus) {
 	c.printf("New files: %s\n", cmp.Or(s.Key, "plain"))
 	stale := len(s.Away) > 0
 	for _, k := range s.Keys {
@@ -40,7 +41,7 @@ func (c *call) printEncryption(s admin.EncryptionStatus) {
 		}
 	}
 	for _, dir := range s.Away {
-		c.printf("%s\n", admin.AwayWarning(dir))
+		c.printf("%s\n", operations.AwayWarning(dir))
 	}
 	if len(s.BackupKeys) > 0 {
 		c.printf("Backups were encrypted with %s. Keep each key as long as its backups.\n", strings.Join(s.BackupKeys, ", "))

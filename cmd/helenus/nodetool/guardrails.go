@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/guardrail"
 )
 
@@ -101,7 +102,7 @@ func setGuardrails(ctx context.Context, c *call) error {
 		a.Settings[s.Name] = values[i]
 	}
 	err := act(ctx, c, admin.SetGuardrailsConfigVerb, a)
-	if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindArgument {
+	if e, ok := errors.AsType[*operations.Error](err); ok && e.Kind == operations.KindArgument {
 		//nolint:misspell // Cassandra's text
 		return wrongUse("Error occured when setting the config for setter %s with arguments [%s]: %v", name, strings.Join(values, ", "), e)
 	}

@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // TestHints compares the output with what Cassandra 5.0.6 printed for the same commands.
 func TestHints(t *testing.T) {
 	n := newNode(t, map[string]any{
-		"getmaxhintwindow": admin.HintWindow{MS: 10800000}, "statushandoff": admin.Handoff{Running: true, DisabledDCs: []string{"datacenter1", "nowhere"}},
+		"getmaxhintwindow": admin.HintWindow{MS: 10800000}, "statushandoff": operations.Handoff{Running: true, DisabledDCs: []string{"datacenter1", "nowhere"}},
 	})
 	for _, v := range []struct{ line, out, asked string }{
 		{"getmaxhintwindow", "Current max hint window: 10800000 ms\n", "getmaxhintwindow {}"},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // maintenanceVerbs are the nodetool commands that inspect a node or maintain its data.
@@ -129,7 +130,7 @@ func recompress(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return act(ctx, c, admin.RecompressSSTablesVerb, admin.RewriteArguments{Names: c.names(), Rewrite: admin.Rewrite{Jobs: int(n)}})
+	return act(ctx, c, admin.RecompressSSTablesVerb, operations.RewriteArguments{Names: c.names(), Rewrite: operations.Rewrite{Jobs: int(n)}})
 }
 
 // stopTime is how long stopdaemon waits. It is longer than a node needs to answer its clients and flush.

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 func netStats(ctx context.Context, c *call) error {
@@ -50,8 +51,8 @@ func poolStats(ctx context.Context, c *call) error {
 }
 
 // poolsJSON is what tpstats prints as JSON, with Cassandra's names. Source: org.apache.cassandra.tools.nodetool.stats.TpStatsHolder.
-func poolsJSON(r *admin.PoolStats) any {
-	pools, dropped, waits := map[string]any{}, map[string]int64{}, map[string]admin.Percentiles{}
+func poolsJSON(r *operations.PoolStats) any {
+	pools, dropped, waits := map[string]any{}, map[string]int64{}, map[string]operations.Percentiles{}
 	for _, p := range r.Pools {
 		pools[p.Name] = map[string]int64{
 			"ActiveTasks": p.Active, "PendingTasks": p.Pending, "CompletedTasks": p.Completed, "CurrentlyBlockedTasks": p.Blocked,
@@ -69,7 +70,7 @@ func proxyHistograms(ctx context.Context, c *call) error {
 	if err != nil || done {
 		return err
 	}
-	kinds := []*admin.Percentiles{r.Read, r.Write, r.Range, r.CASRead, r.CASWrite, r.ViewWrite}
+	kinds := []*operations.Percentiles{r.Read, r.Write, r.Range, r.CASRead, r.CASWrite, r.ViewWrite}
 	c.printf("proxy histograms\n%-10s%19s%19s%19s%19s%19s%19s\n", "Percentile", "Read Latency", "Write Latency", "Range Latency", "CAS Read Latency",
 		"CAS Write Latency", "View Write Latency")
 	c.printf("%-10s", "")
@@ -80,7 +81,7 @@ func proxyHistograms(ctx context.Context, c *call) error {
 		c.printf("\n%-10s", name)
 		for _, p := range kinds {
 			if p == nil {
-				p = new(admin.Percentiles)
+				p = new(operations.Percentiles)
 			}
 			c.printf("%19s", decimals(p[i], 2))
 		}

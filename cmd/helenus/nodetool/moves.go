@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 func decommission(ctx context.Context, c *call) error {
@@ -83,7 +84,7 @@ func rebuild(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return act(ctx, c, admin.RebuildVerb, admin.RebuildOptions{
+	return act(ctx, c, admin.RebuildVerb, operations.RebuildOptions{
 		DataCenter: dc, ExcludeLocalDC: c.has("--exclude-local-dc"), Keyspace: c.value("-ks"), Tokens: c.value("-ts"),
 		Sources: c.list("-s"),
 	})

@@ -4,7 +4,7 @@
 // The exit codes are the same as in Cassandra: 0 for success, 1 for an invalid command line, and 2 for a call that the node could not
 // carry out. The verb checkup has two more exit codes.
 //
-// Of the packages in cluster, this package may import only cluster/admin. Source: org.apache.cassandra.tools.NodeTool and nodetool.*.
+// Of the packages in cluster, this package may import only admin and operations. Source: org.apache.cassandra.tools.NodeTool and nodetool.*.
 package nodetool
 
 import (
@@ -21,6 +21,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -97,14 +98,14 @@ var format = option{names: []string{"-F", "--format"}, value: "format", help: "O
 func Run(ctx context.Context, args []string, out, errs io.Writer) int {
 	err := run(ctx, args, out, errs)
 	var usage *usageError
-	var e *admin.Error
+	var e *operations.Error
 	var code exitCode
 	switch {
 	case err == nil:
 		return 0
 	case errors.As(err, &code):
 		return int(code)
-	case errors.As(err, &usage), errors.As(err, &e) && e.Kind == admin.KindArgument:
+	case errors.As(err, &usage), errors.As(err, &e) && e.Kind == operations.KindArgument:
 		fmt.Fprintf(out, "nodetool: %v\nSee 'nodetool help' or 'nodetool help <command>'.\n", err)
 		return exitUsage
 	}

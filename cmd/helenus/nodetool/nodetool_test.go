@@ -18,6 +18,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // node is an admin endpoint that answers what it is told to, and notes what it was asked.
@@ -38,7 +39,7 @@ func newNode(t *testing.T, answers map[string]any) *node {
 		user, password, _ := r.BasicAuth()
 		n.asked = append(n.asked, strings.TrimSpace(verb+" "+string(body)+" "+user+" "+password))
 		answer, ok := n.answers[verb]
-		if e, failed := answer.(*admin.Error); failed {
+		if e, failed := answer.(*operations.Error); failed {
 			w.WriteHeader(http.StatusInternalServerError)
 			answer = e
 		} else if !ok {
@@ -83,8 +84,8 @@ func TestShapes(t *testing.T) {
 	for i, load := range []int64{101468, 142520, 101427} {
 		down[i].Load, down[i].Up = load, i == 1
 	}
-	compacted := func(id, table, when string, in, out int64, rows map[int]int64) admin.Compaction {
-		return admin.Compaction{ID: id, Keyspace: "system_schema", Table: table, At: at(when + "Z"), In: in, Out: out, Merged: rows,
+	compacted := func(id, table, when string, in, out int64, rows map[int]int64) operations.Compaction {
+		return operations.Compaction{ID: id, Keyspace: "system_schema", Table: table, At: at(when + "Z"), In: in, Out: out, Merged: rows,
 			Properties: map[string]string{"compaction_type": "Compaction"}}
 	}
 	for _, v := range []struct {
@@ -96,33 +97,33 @@ func TestShapes(t *testing.T) {
 		{"info.txt", "info", []string{"info"}, admin.Info{
 			ID: "aa6be6f4-c038-439a-83c2-19cf11021831", GossipActive: true, NativeActive: true, Load: 129932, UncompressedLoad: 174920,
 			Generation: 1795331651, Uptime: 258, HeapUsed: 453621842, HeapMax: 768 << 20, DataCenter: "datacenter1", Rack: "rack1",
-			KeyCache:     admin.Cache{Entries: 71, Size: 5683, Capacity: 38 << 20, Hits: 83, Requests: 118, SavePeriod: 14400},
-			CounterCache: admin.Cache{Entries: 48, Size: 5376, Capacity: 19 << 20, Requests: 48, SavePeriod: 7200}, PercentRepaired: 100,
+			KeyCache:     operations.Cache{Entries: 71, Size: 5683, Capacity: 38 << 20, Hits: 83, Requests: 118, SavePeriod: 14400},
+			CounterCache: operations.Cache{Entries: 48, Size: 5376, Capacity: 19 << 20, Requests: 48, SavePeriod: 7200}, PercentRepaired: 100,
 			Tokens: make([]string, 16),
 		}, []string{"Network Cache"}},
 		{"status.txt", "status", []string{"status", "c_n3"}, admin.Status{Members: ring, Effective: true}, nil},
 		{"status-meaningless.txt", "status", []string{"status"}, admin.Status{
 			Members: down, Note: "Non-system keyspaces don't have the same replication settings, effective ownership information is meaningless",
 		}, nil},
-		{"tablestats.txt", "tablestats", []string{"tablestats", "c_n3.kv"}, admin.AllTableStats{Tables: []admin.TableStats{{
+		{"tablestats.txt", "tablestats", []string{"tablestats", "c_n3.kv"}, admin.AllTableStats{Tables: []operations.TableStats{{
 			Keyspace: "c_n3", Table: "kv", CompressionRatio: -1, MemtableSwitches: 1, SpeculativeRetries: 3, Reads: 62, ReadLatency: 0.223,
 			Writes: 144, WriteLatency: 0.052, PercentRepaired: 100, LiveMean: 1, LiveMax: 1, TombstoneMean: 1, TombstoneMax: 1,
 		}}}, nil},
 		{"tablehistograms.txt", "tablehistograms", []string{"tablehistograms", "ks.t"}, admin.AllHistograms{Tables: []admin.TableHistograms{{
-			Keyspace: "ks", Table: "t", ReadLatency: &admin.Percentiles{}, WriteLatency: &admin.Percentiles{72, 86, 446, 1916, 3973, 51, 6866},
-			SSTables: &admin.Percentiles{}, PartitionSize: &admin.Percentiles{35, 35, 35, 35, 35, 25, 35}, CellCount: &admin.Percentiles{1, 1, 1, 1, 1, 0, 1},
+			Keyspace: "ks", Table: "t", ReadLatency: &operations.Percentiles{}, WriteLatency: &operations.Percentiles{72, 86, 446, 1916, 3973, 51, 6866},
+			SSTables: &operations.Percentiles{}, PartitionSize: &operations.Percentiles{35, 35, 35, 35, 35, 25, 35}, CellCount: &operations.Percentiles{1, 1, 1, 1, 1, 0, 1},
 		}}}, nil},
-		{"compactionstats.txt", "compactionstats", []string{"compactionstats"}, admin.CompactionStats{
+		{"compactionstats.txt", "compactionstats", []string{"compactionstats"}, operations.CompactionStats{
 			Compactors: 2, Completed: 19, Compacted: 236789, FifteenMinute: 9.27, Mean: 206.75, Throughput: 64,
 		}, nil},
-		{"compactionstats-active.txt", "compactionstats", []string{"compactionstats"}, admin.CompactionStats{
+		{"compactionstats-active.txt", "compactionstats", []string{"compactionstats"}, operations.CompactionStats{
 			Compactors: 2, Completed: 4, Compacted: 48192, FifteenMinute: 0.24, Mean: 124.22, Throughput: 1, Pending: map[string]int{"big.t": 1},
-			RemainingSeconds: 65, Active: []admin.ActiveCompaction{{
+			RemainingSeconds: 65, Active: []operations.ActiveCompaction{{
 				ID: "8878acf0-e8e9-11f1-8cdd-6ff92d4c5092", Kind: "Major compaction", Keyspace: "big", Table: "t", Completed: 5256231,
 				Total: 74263168, Unit: "bytes",
 			}},
 		}, nil},
-		{"compactionhistory.txt", "compactionhistory", []string{"compactionhistory"}, admin.CompactionHistory{Compactions: []admin.Compaction{
+		{"compactionhistory.txt", "compactionhistory", []string{"compactionhistory"}, admin.CompactionHistory{Compactions: []operations.Compaction{
 			compacted("85011000-e644-11f1-a9c3-d1850417f9bd", "keyspaces", "2026-11-22T07:15:39.302", 738, 387, map[int]int64{1: 9, 3: 1}),
 			compacted("8bb055f0-e644-11f1-a9c3-d1850417f9bd", "column_masks", "2026-11-22T07:15:50.585", 3663, 3581, map[int]int64{1: 6, 2: 2}),
 			compacted("8904bdf0-e644-11f1-a9c3-d1850417f9bd", "keyspaces", "2026-11-22T07:15:45.927", 756, 410, map[int]int64{1: 10, 3: 1}),
@@ -130,7 +131,7 @@ func TestShapes(t *testing.T) {
 			compacted("86f1e380-e644-11f1-a9c3-d1850417f9bd", "tables", "2026-11-22T07:15:42.461", 5290, 4277, map[int]int64{1: 8, 2: 2}),
 			compacted("857359d0-e644-11f1-a9c3-d1850417f9bd", "column_masks", "2026-11-22T07:15:39.770", 3594, 3529, map[int]int64{1: 6, 2: 1}),
 		}}, nil},
-		{"listsnapshots.txt", "listsnapshots", []string{"listsnapshots"}, admin.Snapshots{Snapshots: []admin.Snapshot{
+		{"listsnapshots.txt", "listsnapshots", []string{"listsnapshots"}, admin.Snapshots{Snapshots: []operations.Snapshot{
 			{Tag: "s1", Keyspace: "c_n3", Table: "cnt", True: 1085, Size: 6789, Created: at("2026-11-22T07:21:15.772Z")},
 			{Tag: "s1", Keyspace: "c_n3", Table: "kv", True: 1116, Size: 1116, Created: at("2026-11-22T07:21:15.772Z")},
 		}}, nil},
@@ -224,10 +225,10 @@ func TestRefusals(t *testing.T) {
 		{"drain", 2, "", "error: not built yet\n"},
 	} {
 		n := newNode(t, map[string]any{
-			"flush":   &admin.Error{Kind: admin.KindArgument, Message: "Keyspace [nosuchks] does not exist."},
-			"compact": &admin.Error{Kind: admin.KindFailed, Message: "Unknown keyspace/cf pair (h6.nosuch)"},
-			"status":  &admin.Error{Kind: admin.KindArgument, Message: "The keyspace nosuchks, does not exist"},
-			"drain":   &admin.Error{Kind: admin.KindUnsupported, Message: "not built yet"},
+			"flush":   &operations.Error{Kind: operations.KindArgument, Message: "Keyspace [nosuchks] does not exist."},
+			"compact": &operations.Error{Kind: operations.KindFailed, Message: "Unknown keyspace/cf pair (h6.nosuch)"},
+			"status":  &operations.Error{Kind: operations.KindArgument, Message: "The keyspace nosuchks, does not exist"},
+			"drain":   &operations.Error{Kind: operations.KindUnsupported, Message: "not built yet"},
 		})
 		code, out, errs := n.run(strings.Fields(v.args)...)
 		if code != v.code || out != v.out || errs != v.errs {
@@ -280,7 +281,7 @@ func TestHelp(t *testing.T) {
 // TestFormats prints the answer of any verb as JSON, and the same as YAML.
 func TestFormats(t *testing.T) {
 	for name, v := range verbs {
-		n := newNode(t, map[string]any{"repairprogress": admin.RepairProgress{Ended: true}}) // repair polls this until it has ended
+		n := newNode(t, map[string]any{"repairprogress": operations.RepairProgress{Ended: true}}) // repair polls this until it has ended
 		args := []string{name, "-F", "json"}
 		switch name {
 		case "verify":
@@ -328,9 +329,9 @@ func TestFormats(t *testing.T) {
 		case "viewbuildstatus":
 			args = append(args, "ks.v")
 		case "checkup":
-			n.answers["checkup"] = admin.Checkup{Verdict: admin.Safe}
+			n.answers["checkup"] = operations.Checkup{Verdict: operations.Safe}
 		case "stopdaemon":
-			n.answers["version"] = &admin.Error{Message: "stopped"}
+			n.answers["version"] = &operations.Error{Message: "stopped"}
 		case "refresh":
 			args = append(args, "ks", "t")
 		case "import":

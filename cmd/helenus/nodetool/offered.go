@@ -8,9 +8,10 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
-var namesType = reflect.TypeFor[admin.Names]()
+var namesType = reflect.TypeFor[operations.Names]()
 
 // offeredVerbs returns the commands that need no code of their own, because they are generated from the declarations in admin.Specs. They
 // print their answers as YAML.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/progressbar"
 )
 
@@ -44,7 +45,7 @@ func repair(ctx context.Context, c *call) error {
 	if c.has("-tr") {
 		return errors.New("--trace is not supported: the node's log tells what was compared and sent")
 	}
-	o := admin.RepairOptions{
+	o := operations.RepairOptions{
 		PrimaryRange: c.has("-pr"), Start: c.value("-st"), End: c.value("-et"), DataCenters: c.list("-dc"), Hosts: c.list("-hosts"), LocalDC: c.has("-local"),
 		Preview: c.has("-prv"), Force: c.has("-force"), IgnoreUnreplicated: c.has("-iuk"),
 		Full: c.has("-full"), Validate: c.has("-vd"), Pull: c.has("-pl"), PaxosOnly: c.has("-paxos-only"),
@@ -76,7 +77,7 @@ func repair(ctx context.Context, c *call) error {
 	bar := progressbar.New(c.out, func(n int64) string { return fmt.Sprintf("%.1f tables", float64(n)/partsOfTable) })
 	defer bar.Close()
 	c.out = bar
-	var all admin.RepairProgress
+	var all operations.RepairProgress
 	for !all.Ended {
 		p, _, err := ask(ctx, &plain, admin.RepairProgressVerb, admin.RepairArguments{ID: started.ID, Lines: len(all.Lines)})
 		if err != nil {
@@ -180,7 +181,7 @@ func autoRepairStatus(ctx context.Context, c *call) error {
 		keyspace string
 		every    int64
 	}
-	lines := map[line][]admin.ScheduledRepair{}
+	lines := map[line][]operations.ScheduledRepair{}
 	for _, p := range s.Parts {
 		lines[line{p.Keyspace, p.Every}] = append(lines[line{p.Keyspace, p.Every}], p)
 	}
@@ -215,7 +216,7 @@ func autoRepairStatus(ctx context.Context, c *call) error {
 func minute(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02 15:04") }
 
 func repairSummary(ctx context.Context, c *call) error {
-	var names admin.Names
+	var names operations.Names
 	if len(c.params) > 1 {
 		names.Keyspace, names.Tables = c.params[1], c.params[2:]
 	}
@@ -239,7 +240,7 @@ func repairSummary(ctx context.Context, c *call) error {
 }
 
 // printObstacles names the ranges whose repairs must wait, with one line for each keyspace and reason.
-func printObstacles(c *call, parts []admin.ScheduledRepair) {
+func printObstacles(c *call, parts []operations.ScheduledRepair) {
 	ranges := map[string][]string{}
 	for _, p := range parts {
 		if p.Obstacle != "" {

@@ -7,20 +7,21 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // TestRepair checks the requests of repair and repair_admin, and that unsupported options are refused.
 func TestRepair(t *testing.T) {
 	time.Local = time.UTC
 	n := newNode(t, map[string]any{
-		"repair": admin.RepairStarted{ID: 7}, "repairprogress": admin.RepairProgress{Ended: true, Lines: []admin.RepairLine{{At: 1500, Text: "all is well"}}},
-		"autorepairstatus": admin.RepairSchedule{State: "running", Parts: []admin.ScheduledRepair{
+		"repair": admin.RepairStarted{ID: 7}, "repairprogress": operations.RepairProgress{Ended: true, Lines: []operations.RepairLine{{At: 1500, Text: "all is well"}}},
+		"autorepairstatus": operations.RepairSchedule{State: "running", Parts: []operations.ScheduledRepair{
 			{Keyspace: "ks", Every: 432000, Due: 90000000, Failure: "a replica is down"}, {Keyspace: "ks", Every: 432000, Due: 99000000, Last: 60000},
 			{Keyspace: "a", Start: "1", End: "5", Every: 600, Due: 999000000, Last: 1000, Running: true},
 		}},
-		"repairsummary":       admin.RepairSummaries{Tables: []admin.RepairSummary{{Keyspace: "system_traces", Table: "sessions", Newest: 7}}},
+		"repairsummary":       admin.RepairSummaries{Tables: []operations.RepairSummary{{Keyspace: "system_traces", Table: "sessions", Newest: 7}}},
 		"getstreamthroughput": admin.StreamThroughput{BytesPerSecond: new(int64(24 << 20))},
-		"repairs": admin.RepairSessions{Sessions: []admin.RepairSession{
+		"repairs": admin.RepairSessions{Sessions: []operations.RepairSession{
 			{ID: "377ceb10-ffd0-11f1-afa6-75514f51b809", State: "REPAIRING", LastActivity: 3, Coordinator: "127.0.0.1:7000", Participants: []string{"127.0.0.2:7000"}},
 		}},
 	})

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -26,7 +27,7 @@ func (c *call) address(host string, port int) string {
 // load formats a node's load in KiB or a larger unit, but never in bytes. Monitoring tools that parse this output do not know the unit
 // "bytes", because a Cassandra node's load is never that small.
 func load(bytes int64) string {
-	if bytes == admin.UnknownLoad {
+	if bytes == operations.UnknownLoad {
 		return "?"
 	}
 	if bytes < 1<<10 {
@@ -42,7 +43,7 @@ func onKeyspace[R any](ctx context.Context, c *call, verb admin.Verb[admin.Keysp
 		a.Keyspace = c.params[0]
 	}
 	r, done, err = ask(ctx, c, verb, a)
-	if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindArgument {
+	if e, ok := errors.AsType[*operations.Error](err); ok && e.Kind == operations.KindArgument {
 		c.printf("\nError: %v\n", err)
 		err = exitCode(exitUsage)
 	}
@@ -258,7 +259,7 @@ func gossipInfo(ctx context.Context, c *call) error {
 	if err != nil || done {
 		return err
 	}
-	names := hostNames(ctx, c, r.Endpoints, func(e admin.GossipEndpoint) string { return e.Address })
+	names := hostNames(ctx, c, r.Endpoints, func(e operations.GossipEndpoint) string { return e.Address })
 	for _, e := range r.Endpoints {
 		c.printf("%s/%s\n  generation:%d\n  heartbeat:%d\n", names[e.Address], c.address(e.Address, e.Port), e.Generation, e.Heartbeat)
 		for _, s := range e.States {

@@ -7,14 +7,15 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // states returns what a node says of itself, as NAME:version:value.
-func states(lines ...string) []admin.GossipState {
-	var out []admin.GossipState
+func states(lines ...string) []operations.GossipState {
+	var out []operations.GossipState
 	for i, line := range lines {
 		name, value, _ := strings.Cut(line, ":")
-		out = append(out, admin.GossipState{Name: name, Version: int32(i + 1), Value: value})
+		out = append(out, operations.GossipState{Name: name, Version: int32(i + 1), Value: value})
 	}
 	return out
 }
@@ -75,13 +76,13 @@ func TestRingShapes(t *testing.T) {
 		cluster.Keyspaces = append(cluster.Keyspaces, r)
 	}
 	common := []string{"DC:datacenter1", "RACK:rack1", "RELEASE_VERSION:5.0.6"}
-	said := func(head []string, id, address, status string, middle ...string) []admin.GossipState {
+	said := func(head []string, id, address, status string, middle ...string) []operations.GossipState {
 		lines := append(append(append(head, common...), middle...), "NET_VERSION:12", "HOST_ID:"+id, "RPC_READY:true", "NATIVE_ADDRESS_AND_PORT:"+address+":9042",
 			"STATUS_WITH_PORT:NORMAL,"+status, "SSTABLE_VERSIONS:big-nb", "TOKENS:<hidden>")
 		return states(lines...)
 	}
 	schema := "SCHEMA:b69043ea-b43e-38a2-ba08-114397e96003"
-	gossip := admin.GossipInfo{Endpoints: []admin.GossipEndpoint{
+	gossip := admin.GossipInfo{Endpoints: []operations.GossipEndpoint{
 		{Address: hosts[0], Generation: 1795331651, Heartbeat: 330, States: said([]string{"STATUS:NORMAL,-1263014229753754698", "LOAD:129932.0", schema},
 			"aa6be6f4-c038-439a-83c2-19cf11021831", hosts[0], "-1263014229753754698", "RPC_ADDRESS:127.0.16.1")},
 		{Address: hosts[1], Generation: 1795331661, Heartbeat: 323, States: said([]string{"LOAD:88977.0", schema},
@@ -99,24 +100,24 @@ func TestRingShapes(t *testing.T) {
 		{"describering-ports.txt", "-pp describering k2", described},
 		{"describecluster.txt", "describecluster", cluster},
 		{"gossipinfo.txt", "gossipinfo", gossip},
-		{"failuredetector.txt", "failuredetector", admin.FailureDetector{Endpoints: []admin.Phi{
+		{"failuredetector.txt", "failuredetector", admin.FailureDetector{Endpoints: []operations.Phi{
 			{Address: hosts[1], Phi: 0.01765588}, {Address: hosts[2], Phi: 0.42045006},
 		}}},
 		{"getendpoints.txt", "getendpoints ks t 1", admin.Endpoints{Endpoints: []admin.Endpoint{at("127.0.9.2"), at("127.0.9.1")}}},
 		{"netstats.txt", "netstats", admin.NetStats{Mode: "NORMAL", Messages: []admin.Messages{
 			{Kind: "Large", Completed: 1}, {Kind: "Small", Completed: 185, Dropped: 1}, {Kind: "Gossip", Pending: 6, Completed: 703},
 		}}},
-		{"tpstats.txt", "tpstats", admin.PoolStats{
-			Pools: []admin.Pool{{Name: "MutationStage", Completed: 1180}, {Name: "ReadStage", Completed: 758}, {Name: "Native-Transport-Auth-Requests"}},
-			Verbs: []admin.VerbWait{
-				{Verb: "READ_RSP", Waited: admin.Percentiles{1597, 0, 42510, 0, 61214, 0, 61214}},
-				{Verb: "RANGE_REQ", Waited: admin.Percentiles{1916, 0, 4768, 0, 4768, 0, 4768}}, {Verb: "PAXOS2_CLEANUP_FINISH_PREPARE_RSP"},
-				{Verb: "GOSSIP_DIGEST_SYN", Waited: admin.Percentiles{3311, 0, 88148, 0, 126934, 0, 152321}},
+		{"tpstats.txt", "tpstats", operations.PoolStats{
+			Pools: []operations.Pool{{Name: "MutationStage", Completed: 1180}, {Name: "ReadStage", Completed: 758}, {Name: "Native-Transport-Auth-Requests"}},
+			Verbs: []operations.VerbWait{
+				{Verb: "READ_RSP", Waited: operations.Percentiles{1597, 0, 42510, 0, 61214, 0, 61214}},
+				{Verb: "RANGE_REQ", Waited: operations.Percentiles{1916, 0, 4768, 0, 4768, 0, 4768}}, {Verb: "PAXOS2_CLEANUP_FINISH_PREPARE_RSP"},
+				{Verb: "GOSSIP_DIGEST_SYN", Waited: operations.Percentiles{3311, 0, 88148, 0, 126934, 0, 152321}},
 			},
 		}},
 		{"proxyhistograms.txt", "proxyhistograms", admin.ProxyHistograms{
-			Read: &admin.Percentiles{3311, 5722, 9887, 9887, 9887, 771, 9887}, Write: &admin.Percentiles{1597, 2299, 3311, 3311, 3311, 373, 3311},
-			Range: &admin.Percentiles{4768, 11864, 35425, 42510, 42510, 771, 42510},
+			Read: &operations.Percentiles{3311, 5722, 9887, 9887, 9887, 771, 9887}, Write: &operations.Percentiles{1597, 2299, 3311, 3311, 3311, 373, 3311},
+			Range: &operations.Percentiles{4768, 11864, 35425, 42510, 42510, 771, 42510},
 		}},
 		{"getlogginglevels.txt", "getlogginglevels", admin.LogLevels{Levels: map[string]string{
 			"ROOT": "WARN", "org.apache.cassandra.db": "DEBUG", "org.apache.cassandra.db.ColumnFamilyStore": "TRACE", "org.apache.cassandra.db.compaction": "TRACE",

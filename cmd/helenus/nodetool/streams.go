@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // megabit is one megabit in bytes. Stream throughputs are in megabits per second unless an option selects another unit.
@@ -46,7 +47,7 @@ func getStreamThroughput(interDC bool) func(context.Context, *call) error {
 		case c.has("-d"):
 			value = double(float64(bytes)/megabit) + " Mb/s"
 		case bytes%megabit != 0:
-			return admin.Failed("Use the -d flag to quiet this error and get the exact throughput in megabits/s")
+			return operations.Failed("Use the -d flag to quiet this error and get the exact throughput in megabits/s")
 		default:
 			value = fmt.Sprint(bytes/megabit, " Mb/s")
 		}

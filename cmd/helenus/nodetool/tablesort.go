@@ -9,11 +9,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // sortKeys returns the statistics of table t, keyed by the names that tablestats --sort accepts.
-func sortKeys(t *admin.TableStats) map[string]any {
+func sortKeys(t *operations.TableStats) map[string]any {
 	m := tableJSON(t)
 	delete(m, "sstables_in_each_level")
 	delete(m, "top_size_partitions")
@@ -24,8 +24,8 @@ func sortKeys(t *admin.TableStats) map[string]any {
 }
 
 // sortedStats prints the tables in descending order of a figure.
-func (c *call) sortedStats(tables []admin.TableStats) error {
-	key, keys := c.value("-s"), slices.Sorted(maps.Keys(sortKeys(&admin.TableStats{})))
+func (c *call) sortedStats(tables []operations.TableStats) error {
+	key, keys := c.value("-s"), slices.Sorted(maps.Keys(sortKeys(&operations.TableStats{})))
 	top, err := c.number("-t", "top")
 	switch {
 	case err != nil:
@@ -45,7 +45,7 @@ func (c *call) sortedStats(tables []admin.TableStats) error {
 		texts[t.Table] = text
 		numbers[t.Table], _ = strconv.ParseFloat(text, 64)
 	}
-	slices.SortStableFunc(tables, func(a, b admin.TableStats) int {
+	slices.SortStableFunc(tables, func(a, b operations.TableStats) int {
 		return cmp.Or(cmp.Compare(numbers[b.Table], numbers[a.Table]), cmp.Compare(texts[b.Table], texts[a.Table]))
 	})
 	total, order := len(tables), "sorted"
@@ -65,7 +65,7 @@ func (c *call) sortedStats(tables []admin.TableStats) error {
 }
 
 // printSortedJSON prints an object whose members keep the order of the tables.
-func (c *call) printSortedJSON(total int, tables []admin.TableStats) error {
+func (c *call) printSortedJSON(total int, tables []operations.TableStats) error {
 	b := fmt.Appendf(nil, `{"total_number_of_tables":%d`, total)
 	for i := range tables {
 		one, err := json.Marshal(tableJSON(&tables[i]))

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // tableStats prints the figures of tables, by keyspace. Source: org.apache.cassandra.tools.nodetool.stats.TableStatsPrinter.
@@ -46,7 +47,7 @@ func tableStats(ctx context.Context, c *call) error {
 // keyspaceStats are the tables of a keyspace and their sums.
 type keyspaceStats struct {
 	name                   string
-	tables                 []admin.TableStats
+	tables                 []operations.TableStats
 	reads, writes, pending int64
 	readMs, writeMs        float64
 }
@@ -55,7 +56,7 @@ func (k *keyspaceStats) readLatency() float64  { return k.readMs / float64(k.rea
 func (k *keyspaceStats) writeLatency() float64 { return k.writeMs / float64(k.writes) }
 
 // byKeyspace groups tables, which come sorted by keyspace.
-func byKeyspace(tables []admin.TableStats) []keyspaceStats {
+func byKeyspace(tables []operations.TableStats) []keyspaceStats {
 	var out []keyspaceStats
 	for _, t := range tables {
 		if len(out) == 0 || out[len(out)-1].name != t.Keyspace {
@@ -85,14 +86,14 @@ func latency(ms float64) float64 {
 }
 
 // ratio returns the number of reads per write.
-func ratio(t *admin.TableStats) float64 {
+func ratio(t *operations.TableStats) float64 {
 	if t.Writes == 0 {
 		return 0
 	}
 	return float64(t.Reads) / float64(t.Writes)
 }
 
-func (c *call) tableStats(t *admin.TableStats, indent string) {
+func (c *call) tableStats(t *operations.TableStats, indent string) {
 	bytes := func(n int64) string {
 		if c.has("-H") {
 			return size(n)
@@ -168,7 +169,7 @@ func (c *call) tableStats(t *admin.TableStats, indent string) {
 
 // statsJSON arranges the statistics as in the JSON output of Cassandra's nodetool. The top-level keys are total_number_of_tables and the
 // name of each keyspace. Sizes and NaN are strings, and an unknown latency of a keyspace is null.
-func statsJSON(tables []admin.TableStats) map[string]any {
+func statsJSON(tables []operations.TableStats) map[string]any {
 	out := map[string]any{}
 	n := 0
 	for _, ks := range byKeyspace(tables) {
@@ -202,7 +203,7 @@ func known(f float64) any {
 	return f
 }
 
-func tableJSON(t *admin.TableStats) map[string]any {
+func tableJSON(t *operations.TableStats) map[string]any {
 	levels := t.SSTablesPerLevel
 	if levels == nil {
 		levels = []int64{}

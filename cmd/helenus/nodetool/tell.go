@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -47,7 +48,7 @@ func info(ctx context.Context, c *call) error {
 	line("Exceptions", "%d", r.Exceptions)
 	for _, k := range []struct {
 		name string
-		admin.Cache
+		operations.Cache
 	}{{"Key Cache", r.KeyCache}, {"Row Cache", r.RowCache}, {"Counter Cache", r.CounterCache}} {
 		rate := math.NaN()
 		if k.Requests > 0 {
@@ -121,7 +122,7 @@ func compactionStats(ctx context.Context, c *call) error {
 }
 
 // activeCompactions adds a row to t for each running compaction. With -V the rows have the columns of system_views.sstable_tasks.
-func (c *call) activeCompactions(t *columns, r *admin.CompactionStats, bytes func(int64) string) {
+func (c *call) activeCompactions(t *columns, r *operations.CompactionStats, bytes func(int64) string) {
 	if c.has("-V") {
 		t.add("keyspace", "table", "task id", "completion ratio", "kind", "progress", "sstables", "total", "unit", "target directory")
 	} else {
@@ -156,7 +157,7 @@ func compactionHistory(ctx context.Context, c *call) error {
 		return err
 	}
 	list := r.Compactions
-	slices.SortStableFunc(list, func(a, b admin.Compaction) int { return cmp.Compare(b.At, a.At) })
+	slices.SortStableFunc(list, func(a, b operations.Compaction) int { return cmp.Compare(b.At, a.At) })
 	at := func(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02T15:04:05.000") }
 	if c.json {
 		rows := make([]map[string]any, 0, len(list))
@@ -215,7 +216,7 @@ func tableHistograms(ctx context.Context, c *call) error {
 		c.printf("%s/%s histograms\n", h.Keyspace, h.Table)
 		c.printf("%-10s%18s%18s%18s%18s%18s\n", "Percentile", "Read Latency", "Write Latency", "SSTables", "Partition Size", "Cell Count")
 		c.printf("%-10s%18s%18s%18s%18s%18s\n", "", "(micros)", "(micros)", "", "(bytes)", "")
-		cell := func(p *admin.Percentiles, i, digits int) string {
+		cell := func(p *operations.Percentiles, i, digits int) string {
 			if p == nil {
 				return "NaN"
 			}

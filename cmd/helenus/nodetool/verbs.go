@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // keyspaceTables is the usage text of verbs that take a keyspace and tables.
@@ -230,8 +231,8 @@ var (
 )
 
 // names returns the parameters as a keyspace and its tables.
-func (c *call) names() admin.Names {
-	n := admin.Names{}
+func (c *call) names() operations.Names {
+	n := operations.Names{}
 	if len(c.params) > 0 {
 		n.Keyspace, n.Tables = c.params[0], c.params[1:]
 	}
@@ -252,7 +253,7 @@ func (c *call) number(name, called string) (int64, error) {
 }
 
 // onTables returns the implementation of a verb that takes a keyspace and tables, and prints nothing.
-func onTables(name admin.Verb[admin.Names, admin.Nothing]) func(context.Context, *call) error {
+func onTables(name admin.Verb[operations.Names, admin.Nothing]) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error { return act(ctx, c, name, c.names()) }
 }
 
@@ -262,7 +263,7 @@ func onNothing(name admin.Verb[admin.Nothing, admin.Nothing]) func(context.Conte
 }
 
 func compact(ctx context.Context, c *call) error {
-	a := admin.CompactArguments{Compact: admin.Compact{
+	a := admin.CompactArguments{Compact: operations.Compact{
 		SplitOutput: c.has("-s"), UserDefined: c.has("--user-defined"), StartToken: c.value("-st"), EndToken: c.value("-et"),
 		Partition: c.value("--partition"),
 	}}
@@ -286,14 +287,14 @@ func scrub(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	a := admin.RewriteArguments{Names: c.names(), Rewrite: admin.Rewrite{
+	a := operations.RewriteArguments{Names: c.names(), Rewrite: operations.Rewrite{
 		Jobs: int(n), NoSnapshot: c.has("-ns"), SkipCorrupted: c.has("-s"), KeepDoubtful: c.has("--keep-doubtful"),
 	}}
 	dry, label := c.has("--dry-run"), "Given up"
 	if dry {
 		label = "Would give up"
 	}
-	return show(ctx, c, admin.ScrubVerb, admin.ScrubArguments{RewriteArguments: a, DryRun: dry}, func(r admin.Scrubbed) {
+	return show(ctx, c, admin.ScrubVerb, operations.ScrubArguments{RewriteArguments: a, DryRun: dry}, func(r admin.Scrubbed) {
 		if dry && len(r.GivenUp) == 0 {
 			c.printf("A scrub would give up nothing.\n")
 		}
@@ -317,7 +318,7 @@ func upgrade(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return act(ctx, c, admin.UpgradeSSTablesVerb, admin.RewriteArguments{Names: c.names(), Rewrite: admin.Rewrite{
+	return act(ctx, c, admin.UpgradeSSTablesVerb, operations.RewriteArguments{Names: c.names(), Rewrite: operations.Rewrite{
 		Jobs: int(n), All: c.has("-a"), MaxTimestamp: before,
 	}})
 }
@@ -332,7 +333,7 @@ func garbage(ctx context.Context, c *call) error {
 		//lint:ignore ST1005 the text is Cassandra's
 		return fmt.Errorf("No enum constant org.apache.cassandra.schema.CompactionParams.TombstoneOption.%s", g)
 	}
-	a := admin.RewriteArguments{Names: c.names(), Rewrite: admin.Rewrite{Jobs: int(n), Cells: g == "CELL", Alone: g == "NONE"}}
+	a := operations.RewriteArguments{Names: c.names(), Rewrite: operations.Rewrite{Jobs: int(n), Cells: g == "CELL", Alone: g == "NONE"}}
 	return act(ctx, c, admin.GarbageCollectVerb, a)
 }
 
@@ -341,7 +342,7 @@ func verify(ctx context.Context, c *call) error {
 		c.printf("verify is disabled unless a [-f|--force] override flag is provided. See CASSANDRA-9947 and CASSANDRA-17017 for details.\n")
 		return exitCode(exitUsage)
 	}
-	return act(ctx, c, admin.VerifyVerb, admin.VerifyArguments{Names: c.names(), Verify: admin.Verify{
+	return act(ctx, c, admin.VerifyVerb, admin.VerifyArguments{Names: c.names(), Verify: operations.Verify{
 		Extended: c.has("-e"), Quick: c.has("-q"), CheckVersion: c.has("-c"),
 		CheckTokens: c.has("-t"), MarkUnrepaired: c.has("-r"), FailurePolicy: c.has("-d"),
 	}})
@@ -498,11 +499,11 @@ func refresh(ctx context.Context, c *call) error {
 		return wrongUse("refresh requires ks and cf args")
 	}
 	return show(ctx, c, admin.ImportVerb, admin.ImportArguments{
-		Keyspace: c.params[0], Table: c.params[1], Import: admin.Import{Refresh: true},
+		Keyspace: c.params[0], Table: c.params[1], Import: operations.Import{Refresh: true},
 	}, c.warnOfImport)
 }
 
-func (c *call) warnOfImport(r admin.ImportResult) {
+func (c *call) warnOfImport(r operations.ImportResult) {
 	c.warn(admin.Warned{Warning: r.Warning})
 }
 
@@ -512,7 +513,7 @@ func importTables(ctx context.Context, c *call) error {
 	}
 	quick := c.has("-q")
 	r, done, err := ask(ctx, c, admin.ImportVerb, admin.ImportArguments{
-		Keyspace: c.params[0], Table: c.params[1], Import: admin.Import{
+		Keyspace: c.params[0], Table: c.params[1], Import: operations.Import{
 			Directories: c.params[2:], Snapshot: c.value("--snapshot"), KeepLevel: c.has("-l"), KeepRepaired: c.has("-r"), NoVerify: c.has("-v") || quick,
 			NoTokens: c.has("-t") || quick, Extended: c.has("-e"), Copy: c.has("-p"), SkipDropped: c.has("--skip-dropped"),
 		},

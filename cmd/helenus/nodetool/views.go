@@ -4,18 +4,19 @@ import (
 	"context"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // viewOutcomes holds the words with which checkviews reports each outcome.
-var viewOutcomes = map[admin.ViewOutcome]string{
-	admin.ViewAgrees:       "agrees with its table",
-	admin.ViewRebuilt:      "differed from its table, was rebuilt, and agrees now",
-	admin.ViewDiffersAgain: "was rebuilt, and differs from its table again",
+var viewOutcomes = map[operations.ViewOutcome]string{
+	operations.ViewAgrees:       "agrees with its table",
+	operations.ViewRebuilt:      "differed from its table, was rebuilt, and agrees now",
+	operations.ViewDiffersAgain: "was rebuilt, and differs from its table again",
 }
 
 // checkViews implements checkviews. It fails unless each view agrees in the end.
 func checkViews(ctx context.Context, c *call) error {
-	var names admin.Names
+	var names operations.Names
 	if len(c.params) > 0 {
 		names.Keyspace, names.Tables = c.params[0], c.params[1:]
 	}
@@ -34,7 +35,7 @@ func checkViews(ctx context.Context, c *call) error {
 		if !printed {
 			c.printf("%s %s\n", v.View, text)
 		}
-		if v.Error != "" || v.Outcome == admin.ViewDiffersAgain {
+		if v.Error != "" || v.Outcome == operations.ViewDiffersAgain {
 			err = exitCode(exitFailed)
 		}
 	}

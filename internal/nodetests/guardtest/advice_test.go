@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
@@ -42,7 +42,7 @@ func TestAdviceLeadsToSafety(t *testing.T) {
 					o.obey(o.finding(part))
 				}
 				// A situation may have side effects, such as too few replicas of the roles. Its own findings must not come back.
-				for further := 0; o.checkup().Verdict != admin.Safe; further++ {
+				for further := 0; o.checkup().Verdict != operations.Safe; further++ {
 					f := o.finding("")
 					if further == 3 || slices.ContainsFunc(s.findings, func(part string) bool { return strings.Contains(textOf(f), part) }) {
 						t.Fatal("the advice has not helped: ", textOf(f))
@@ -60,7 +60,7 @@ func TestAdviceLeadsToSafety(t *testing.T) {
 	}
 }
 
-func (o *operator) checkup() (c admin.Checkup) {
+func (o *operator) checkup() (c operations.Checkup) {
 	if o.application != nil {
 		o.application()
 	}
@@ -70,27 +70,27 @@ func (o *operator) checkup() (c admin.Checkup) {
 }
 
 // finding returns the first unsafe finding that has a text.
-func (o *operator) finding(part string) admin.Finding {
+func (o *operator) finding(part string) operations.Finding {
 	var others []string
 	for _, c := range o.checkup().Checks {
 		for _, f := range c.Findings {
-			if f.Verdict == admin.Unsafe && strings.Contains(textOf(f), part) {
+			if f.Verdict == operations.Unsafe && strings.Contains(textOf(f), part) {
 				return f
 			}
-			if f.Verdict != admin.Unknown || c.Name == "nodes" {
+			if f.Verdict != operations.Unknown || c.Name == "nodes" {
 				others = append(others, string(f.Verdict)+": "+textOf(f))
 			}
 		}
 	}
 	o.Fatalf("no unsafe finding has %q:\n%s", part, strings.Join(others, "\n"))
-	return admin.Finding{}
+	return operations.Finding{}
 }
 
-func textOf(f admin.Finding) string { return f.Problem + " " + f.Fix + " " + f.Command }
+func textOf(f operations.Finding) string { return f.Problem + " " + f.Fix + " " + f.Command }
 
 // obey runs the command of a finding once, as it stands, and does what its text says. A command that changes something comes after the
 // remedy, and one that only reports comes before it.
-func (o *operator) obey(f admin.Finding) {
+func (o *operator) obey(f operations.Finding) {
 	text := textOf(f)
 	o.Log(text)
 	reports := strings.HasSuffix(f.Command, " feeds") || strings.Contains(f.Command, " list")

@@ -42,7 +42,7 @@ func TestEachUnsafeFindingHasItsSituation(t *testing.T) {
 // unsafePlaces returns the texts of the places that make an unsafe finding, by position. Those are the calls of unsafe and onNodes, the
 // literals with the verdict Unsafe, and the results of DiskUse.advice.
 func unsafePlaces(t *testing.T) map[string]string {
-	names, err := filepath.Glob("../../../cluster/admin/checkup/*.go")
+	names, err := filepath.Glob("../../../cluster/operations/checkup/*.go")
 	must(t, err)
 	positions, constants := token.NewFileSet(), map[string]ast.Expr{}
 	var places []ast.Node

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/sinks"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 var feedSituations = []situation{
@@ -39,7 +40,7 @@ var feedSituations = []situation{
 			var consumer sync.WaitGroup
 			t.Cleanup(consumer.Wait)
 			consumer.Go(func() { // it ends with the test, and the checkup shows whether it works
-				_ = admin.FollowFeed(t.Context(), "f", o.machines[0].run.Node.Feeds.PullFeed, func([]admin.FeedMessage) error { return nil })
+				_ = admin.FollowFeed(t.Context(), "f", o.machines[0].run.Node.Feeds.PullFeed, func([]operations.FeedMessage) error { return nil })
 			})
 		}
 		return o

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/parser"
@@ -72,7 +73,7 @@ func roundsOfChanges(g *gauge, ranges int) {
 // pullFeed pulls the feed f up to a mark that is later than the call.
 func pullFeed(g *gauge) {
 	began, caughtUp := time.Now(), errors.New("caught up")
-	err := admin.FollowFeed(g.t.Context(), "f", g.nodes[0].run.Node.Feeds.PullFeed, func(batch []admin.FeedMessage) error {
+	err := admin.FollowFeed(g.t.Context(), "f", g.nodes[0].run.Node.Feeds.PullFeed, func(batch []operations.FeedMessage) error {
 		if at, _ := batch[len(batch)-1].Resolved(); at.After(began) {
 			return caughtUp
 		}

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
@@ -176,7 +176,7 @@ func (m *month) backUp() {
 func (m *month) checkRepairs() {
 	ranges, excused := 0, 0
 	for _, x := range m.all(serves) {
-		var schedule admin.RepairSchedule
+		var schedule operations.RepairSchedule
 		out, err := x.nodetool("autorepairstatus", "-F", "json")
 		m.must(cmp.Or(err, json.Unmarshal([]byte(out), &schedule)))
 		for _, p := range schedule.Parts {

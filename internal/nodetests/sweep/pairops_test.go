@@ -62,7 +62,7 @@ const (
 	createView  = "CREATE MATERIALIZED VIEW %s ks.%s AS SELECT * FROM ks.t WHERE g IS NOT NULL AND k IS NOT NULL PRIMARY KEY (g, k)"
 )
 
-var operations = []*operation{
+var pairOperations = []*operation{
 	{name: "flush", verbs: "flush", long: true, run: nodetoolRun("flush ks")},
 	{name: "compact", verbs: "compact", long: true, run: nodetoolRun("compact ks t"), causes: displaced},
 	{name: "scrub", verbs: "scrub", long: true, run: nodetoolRun("scrub ks t"), causes: displaced},
@@ -111,7 +111,7 @@ var operations = []*operation{
 const moving = displaced + "|the ring or the schema is changing|replicas of keyspace ks have changed|Not safe to run cleanup|are moving to or from this node"
 
 func named(name string) *operation {
-	return sliceutil.Find(operations, func(o *operation) bool { return o.name == name })
+	return sliceutil.Find(pairOperations, func(o *operation) bool { return o.name == name })
 }
 
 func puts(rows map[int]int64) func(*content) { return func(c *content) { c.put(rows) } }

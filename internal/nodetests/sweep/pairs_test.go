@@ -169,7 +169,7 @@ func TestPairs(t *testing.T) {
 		return
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(200)) // the cases are small, and leave nothing but garbage
-	for _, long := range sliceutil.Filter(operations, func(o *operation) bool { return o.long }) {
+	for _, long := range sliceutil.Filter(pairOperations, func(o *operation) bool { return o.long }) {
 		t.Run(long.name, func(t *testing.T) {
 			s, began := stages[long.on](), time.Now()
 			var steps []pause
@@ -179,7 +179,7 @@ func TestPairs(t *testing.T) {
 			t.Cleanup(func() {
 				fmt.Fprintf(os.Stderr, "%s: %d steps, %d cases, %d met their step, %.0f s\n", long.name, len(steps), ran.Load(), met.Load(), time.Since(began).Seconds())
 			})
-			for _, second := range sliceutil.Filter(operations, long.meets) {
+			for _, second := range sliceutil.Filter(pairOperations, long.meets) {
 				t.Run(second.name, func(t *testing.T) {
 					t.Parallel()
 					for _, at := range steps {
@@ -327,7 +327,7 @@ var spared = map[string]string{
 
 // TestPairsKnowAllVerbs fails for a new verb until it is an operation of the sweep, or is spared for a reason.
 func TestPairsKnowAllVerbs(t *testing.T) {
-	known := strings.Fields(strings.Join(slices.AppendSeq(sliceutil.Map(operations, func(o *operation) string { return o.verbs }), maps.Values(spared)), " "))
+	known := strings.Fields(strings.Join(slices.AppendSeq(sliceutil.Map(pairOperations, func(o *operation) string { return o.verbs }), maps.Values(spared)), " "))
 	for _, v := range admin.Specs {
 		if !v.Harmless() && !slices.Contains(known, v.Name) {
 			t.Errorf("the verb %s is in no operation of the sweep", v.Name)

@@ -148,13 +148,13 @@ func (s *stage) newPlay(t *testing.T, nodes int) *play {
 }
 
 // open starts nodes on copies of the stage's files, and prepares some operations.
-func (s *stage) open(t *testing.T, operations ...*operation) *play {
+func (s *stage) open(t *testing.T, pairOperations ...*operation) *play {
 	p := s.newPlay(t, len(s.disks))
 	for i, n := range p.nodes {
 		n.disk = s.disks[i].KillClone()
 	}
 	p.start()
-	for _, o := range sliceutil.Filter(operations, func(o *operation) bool { return o.prepare != nil }) {
+	for _, o := range sliceutil.Filter(pairOperations, func(o *operation) bool { return o.prepare != nil }) {
 		p.must(p.actor("prepare").do(&operation{run: o.prepare}))
 	}
 	return p

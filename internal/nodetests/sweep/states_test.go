@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -176,7 +177,7 @@ func (r *rig) tryVerb(n *node, verb string, mustRefuse bool) {
 	ctx, cancel := context.WithTimeout(harness.Context(r.t), patience)
 	defer cancel()
 	err := client.Call(ctx, verb, arguments, nil)
-	_, answered := errors.AsType[*admin.Error](err)
+	_, answered := errors.AsType[*operations.Error](err)
 	switch {
 	case err == nil && mustRefuse:
 		r.t.Errorf("%s is not refused", verb)

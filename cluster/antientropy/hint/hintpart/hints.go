@@ -13,14 +13,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
-	"github.com/helenusdb/helenus/cluster/admin/system"
 	"github.com/helenusdb/helenus/cluster/antientropy/hint"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/messaging/loop"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
+	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/replica"
@@ -135,14 +135,14 @@ func (hs *Service) BindSettings() {
 // changeHints runs f on the hint goroutine. A node without peers stores no hints, so it has nothing to change.
 func (hs *Service) changeHints(f func(k *hint.Keeper)) error {
 	if hs.opts.Peers != nil && !hs.OnHints(f) {
-		return admin.Failed("hints are not ready yet, or closed")
+		return operations.Failed("hints are not ready yet, or closed")
 	}
 	return nil
 }
 
 // Handoff implements admin.HintKeeper.
-func (hs *Service) Handoff() admin.Handoff {
-	h := admin.Handoff{
+func (hs *Service) Handoff() operations.Handoff {
+	h := operations.Handoff{
 		Running: hs.opts.Settings.Get(tuning.HintedHandoff) == 1, WindowMS: int64(hs.opts.Settings.Get(tuning.HintWindow)),
 		Paused: hs.paused.Load(), DisabledDCs: hs.disabledDCs(),
 	}
@@ -189,7 +189,7 @@ func (hs *Service) TruncateHints(address string) error {
 			if ip, err := netip.ParseAddr(address); err == nil {
 				address = netip.AddrPortFrom(ip, hs.opts.Self.Internode.Port()).String()
 			}
-			return admin.Argument("Can't delete hints for unknown address /%s", address)
+			return operations.Argument("Can't delete hints for unknown address /%s", address)
 		}
 		id = x.ID
 	}
@@ -197,11 +197,11 @@ func (hs *Service) TruncateHints(address string) error {
 }
 
 // PendingHints implements admin.HintKeeper.
-func (hs *Service) PendingHints() []admin.PendingHints {
+func (hs *Service) PendingHints() []operations.PendingHints {
 	kept := hs.PendingByHost()
-	out := make([]admin.PendingHints, 0, len(kept))
+	out := make([]operations.PendingHints, 0, len(kept))
 	for _, h := range kept {
-		x := admin.PendingHints{
+		x := operations.PendingHints{
 			HostID: h.Host.String(), Rack: h.Rack, DataCenter: h.DataCenter, Status: h.Status, Files: int(h.Files), Newest: h.Newest, Oldest: h.Oldest,
 		}
 		if h.Address.IsValid() {

@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
-	"github.com/helenusdb/helenus/cluster/admin/metrics"
 	"github.com/helenusdb/helenus/cluster/antientropy/refill"
 	"github.com/helenusdb/helenus/cluster/antientropy/repair/repairpart"
 	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
@@ -23,6 +21,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
+	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cluster/requests/paxos/ballots"
 	"github.com/helenusdb/helenus/cluster/ring"

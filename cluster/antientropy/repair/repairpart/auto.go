@@ -10,11 +10,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/admin/checkup"
 	"github.com/helenusdb/helenus/cluster/antientropy/repair/autorepair"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/messaging/loop"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cluster/operations/checkup"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -162,8 +162,8 @@ func (rs *Service) RepairPart(ctx context.Context, p autorepair.Part, late bool)
 	slices.SortFunc(tables, func(a, b *schema.Table) int { return cmp.Compare(a.Name, b.Name) })
 	run := rs.repairs.add(true)
 	defer rs.repairs.remove(run)
-	c := rs.newCommand(run, &admin.RepairOptions{
-		Names: admin.Names{Keyspace: p.Keyspace}, Start: rs.opts.Partitioner.Format(p.Range.Start), End: rs.opts.Partitioner.Format(p.Range.End), JobThreads: 1, Full: true,
+	c := rs.newCommand(run, &operations.RepairOptions{
+		Names: operations.Names{Keyspace: p.Keyspace}, Start: rs.opts.Partitioner.Format(p.Range.Start), End: rs.opts.Partitioner.Format(p.Range.End), JobThreads: 1, Full: true,
 	}, p.Keyspace, tables)
 	if c.rest = restShare; late {
 		c.rest = 1
@@ -191,7 +191,7 @@ func (rs *Service) SchedulePaused() bool {
 }
 
 // errUnscheduled means that there is no schedule to pause.
-var errUnscheduled = admin.Failed("this node has no schedule of repairs: it is alone, or was started with auto_repair: false")
+var errUnscheduled = operations.Failed("this node has no schedule of repairs: it is alone, or was started with auto_repair: false")
 
 // PauseRepairs implements admin.Repairer.
 func (rs *Service) PauseRepairs(on bool) error {
@@ -223,8 +223,8 @@ func (rs *Service) markPaused(name string, on bool) error {
 }
 
 // RepairSchedule implements admin.Repairer.
-func (rs *Service) RepairSchedule(ctx context.Context) (admin.RepairSchedule, error) {
-	out := admin.RepairSchedule{State: "off", Parts: []admin.ScheduledRepair{}}
+func (rs *Service) RepairSchedule(ctx context.Context) (operations.RepairSchedule, error) {
+	out := operations.RepairSchedule{State: "off", Parts: []operations.ScheduledRepair{}}
 	s := rs.schedule.Load()
 	if s == nil {
 		return out, nil
@@ -236,7 +236,7 @@ func (rs *Service) RepairSchedule(ctx context.Context) (admin.RepairSchedule, er
 			out.State = "paused"
 		}
 		for _, x := range s.States() {
-			r := admin.ScheduledRepair{
+			r := operations.ScheduledRepair{
 				Keyspace: x.Keyspace, Start: rs.opts.Partitioner.Format(x.Range.Start), End: rs.opts.Partitioner.Format(x.Range.End),
 				Every: int64(x.Every / time.Second), Due: x.Due.UnixMilli(), Running: x.Running, Failure: x.Failure, Obstacle: rs.obstacle(x.Part),
 			}
@@ -252,7 +252,7 @@ func (rs *Service) RepairSchedule(ctx context.Context) (admin.RepairSchedule, er
 	case <-told:
 		return out, nil
 	case <-ctx.Done():
-		return admin.RepairSchedule{}, ctx.Err()
+		return operations.RepairSchedule{}, ctx.Err()
 	}
 }
 

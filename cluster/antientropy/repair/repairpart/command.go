@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/repair"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -46,7 +46,7 @@ type repairCommand struct {
 	allData map[schema.UUID]bool
 }
 
-func (rs *Service) newCommand(run *repairRun, o *admin.RepairOptions, ks string, tables []*schema.Table) *repairCommand {
+func (rs *Service) newCommand(run *repairRun, o *operations.RepairOptions, ks string, tables []*schema.Table) *repairCommand {
 	p := plan{cluster: rs.opts.Cluster, self: rs.opts.Self, newID: rs.opts.UUIDs.Next, o: o, ks: ks}
 	return &repairCommand{plan: p, rs: rs, run: run, tables: tables, id: p.newID(), started: time.Now()}
 }

@@ -3,8 +3,8 @@ package repairpart
 import (
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -20,7 +20,7 @@ type plan struct {
 	}
 	self  *ring.Node
 	newID func() schema.UUID
-	o     *admin.RepairOptions
+	o     *operations.RepairOptions
 	ks    string
 
 	ranges []token.Range
@@ -78,7 +78,7 @@ func (c *plan) living(nodes []*ring.Node) (out []*ring.Node, err error) {
 		case c.cluster.Alive(x):
 			out = append(out, x)
 		case !c.o.Force:
-			return nil, admin.Failed("Endpoint not alive: /%v", x.Internode)
+			return nil, operations.Failed("Endpoint not alive: /%v", x.Internode)
 		}
 	}
 	return out, nil
@@ -99,24 +99,24 @@ type repairSession struct {
 // ActiveRepairService.getNeighbors.
 func (c *plan) sessions(p *ring.Placement, local []token.Range) ([]*repairSession, error) {
 	if len(c.o.Hosts) > 0 && !isAmong(c.self, c.o.Hosts) {
-		return nil, admin.Failed("The current host must be part of the repair")
+		return nil, operations.Failed("The current host must be part of the repair")
 	}
 	var out []*repairSession
 	for _, r := range c.ranges {
 		in := slices.IndexFunc(local, func(x token.Range) bool { return contains(x, r) })
 		if in < 0 {
 			if i := slices.IndexFunc(local, func(x token.Range) bool { return x.Contains(r.End) || r.Contains(x.End) }); i >= 0 {
-				return nil, admin.Failed("Requested range %s intersects a local range (%s) but is not fully contained in one; this would lead to "+
+				return nil, operations.Failed("Requested range %s intersects a local range (%s) but is not fully contained in one; this would lead to "+
 					"imprecise repair. keyspace: %s", c.cluster.RangeText(r), c.cluster.RangeText(local[i]), c.ks)
 			}
-			return nil, admin.Failed("Nothing to repair for %s in %s - aborting", c.cluster.RangeText(r), c.ks)
+			return nil, operations.Failed("Nothing to repair for %s in %s - aborting", c.cluster.RangeText(r), c.ks)
 		}
 		chosen := c.chosen(p.Replicas(r.End))
 		if len(chosen) == 1 {
 			if c.o.IgnoreUnreplicated {
 				continue
 			}
-			return nil, admin.Failed("Nothing to repair for %s in %s - aborting", c.cluster.RangeText(r), c.ks)
+			return nil, operations.Failed("Nothing to repair for %s in %s - aborting", c.cluster.RangeText(r), c.ks)
 		}
 		nodes, err := c.living(chosen)
 		if err != nil {

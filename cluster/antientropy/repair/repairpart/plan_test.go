@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -43,20 +43,20 @@ func TestPlan(t *testing.T) {
 	placement := ring.NewPlacement(topology, &ring.Strategy{Kind: ring.Simple, Factor: 3}, nodes[0])
 	for _, c := range []struct {
 		name string
-		o    admin.RepairOptions
+		o    operations.RepairOptions
 		down downNodes
 		want string // each session's ranges and other nodes, or the error
 	}{
 		{name: "all ranges", want: "(40,10] 2 3; (20,30] 3 4; (30,40] 4 2"},
-		{name: "primary range", o: admin.RepairOptions{PrimaryRange: true}, want: "(40,10] 2 3"},
-		{name: "subrange", o: admin.RepairOptions{Start: "22", End: "25"}, want: "(22,25] 3 4"},
-		{name: "preview", o: admin.RepairOptions{PrimaryRange: true, Preview: true}, want: "(40,10] 2 3 partial"},
-		{name: "some hosts", o: admin.RepairOptions{Start: "1", End: "5", Hosts: []string{"127.0.0.1", "127.0.0.3"}}, want: "(1,5] 3 partial"},
-		{name: "other hosts", o: admin.RepairOptions{Hosts: []string{"127.0.0.2", "127.0.0.3"}}, want: "The current host must be part of the repair"},
-		{name: "foreign range", o: admin.RepairOptions{Start: "12", End: "15"}, want: "Nothing to repair for (12,15] in ks - aborting"},
+		{name: "primary range", o: operations.RepairOptions{PrimaryRange: true}, want: "(40,10] 2 3"},
+		{name: "subrange", o: operations.RepairOptions{Start: "22", End: "25"}, want: "(22,25] 3 4"},
+		{name: "preview", o: operations.RepairOptions{PrimaryRange: true, Preview: true}, want: "(40,10] 2 3 partial"},
+		{name: "some hosts", o: operations.RepairOptions{Start: "1", End: "5", Hosts: []string{"127.0.0.1", "127.0.0.3"}}, want: "(1,5] 3 partial"},
+		{name: "other hosts", o: operations.RepairOptions{Hosts: []string{"127.0.0.2", "127.0.0.3"}}, want: "The current host must be part of the repair"},
+		{name: "foreign range", o: operations.RepairOptions{Start: "12", End: "15"}, want: "Nothing to repair for (12,15] in ks - aborting"},
 		{name: "a replica is down", down: downNodes{"127.0.0.4"}, want: "Endpoint not alive: /127.0.0.4:7000"},
-		{name: "another node is down", o: admin.RepairOptions{PrimaryRange: true}, down: downNodes{"127.0.0.4"}, want: "(40,10] 2 3"},
-		{name: "force", o: admin.RepairOptions{Force: true}, down: downNodes{"127.0.0.3", "127.0.0.4"}, want: "(40,10] (30,40] 2 partial; 1 passed over"},
+		{name: "another node is down", o: operations.RepairOptions{PrimaryRange: true}, down: downNodes{"127.0.0.4"}, want: "(40,10] 2 3"},
+		{name: "force", o: operations.RepairOptions{Force: true}, down: downNodes{"127.0.0.3", "127.0.0.4"}, want: "(40,10] (30,40] 2 partial; 1 passed over"},
 	} {
 		p := plan{cluster: c.down, self: nodes[0], newID: func() schema.UUID { return schema.UUID{} }, o: &c.o, ks: "ks"}
 		local, err := p.own(topology, placement)

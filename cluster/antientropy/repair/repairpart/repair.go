@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -57,7 +57,7 @@ type repairRun struct {
 	id        int
 	ended     bool
 	err       string
-	lines     []admin.RepairLine
+	lines     []operations.RepairLine
 	news      chan struct{} // closed when there is new output
 	// This flag marks an automatic repair. Such a repair is cancelled if an operator starts a repair of the same data.
 	scheduled bool
@@ -76,19 +76,19 @@ type repairRun struct {
 }
 
 // Repair implements admin.Repairer.
-func (rs *Service) Repair(o admin.RepairOptions, tables []*schema.Table) (int, error) {
+func (rs *Service) Repair(o operations.RepairOptions, tables []*schema.Table) (int, error) {
 	if o.JobThreads = cmp.Or(o.JobThreads, 1); o.JobThreads < 0 || o.JobThreads > maxRepairThreads {
-		return 0, admin.Failed("Too many job threads. Max is %d", maxRepairThreads)
+		return 0, operations.Failed("Too many job threads. Max is %d", maxRepairThreads)
 	}
 	if o.LocalDC {
 		o.DataCenters = []string{rs.opts.Self.DC}
 	}
 	if len(o.DataCenters) > 0 && !slices.Contains(o.DataCenters, rs.opts.Self.DC) {
-		return 0, admin.Failed("the local data center must be part of the repair; requested [%s] but DC is %s",
+		return 0, operations.Failed("the local data center must be part of the repair; requested [%s] but DC is %s",
 			strings.Join(o.DataCenters, ", "), rs.opts.Self.DC)
 	}
 	if o.PrimaryRange && (len(o.Hosts) > 0 || len(o.DataCenters) > 0 && !o.LocalDC) {
-		return 0, admin.Failed("Primary range repair should be performed on all nodes in the cluster.")
+		return 0, operations.Failed("Primary range repair should be performed on all nodes in the cluster.")
 	}
 	if o.Start != "" || o.End != "" {
 		if _, err := rs.opts.Cluster.ParseRange(o.Start, o.End); err != nil {
@@ -97,20 +97,20 @@ func (rs *Service) Repair(o admin.RepairOptions, tables []*schema.Table) (int, e
 	}
 	switch {
 	case o.Pull && len(o.Hosts) != 2:
-		return 0, admin.Failed("Pull repair can only be performed between two hosts. Please specify two hosts, one of which must be this host.")
+		return 0, operations.Failed("Pull repair can only be performed between two hosts. Please specify two hosts, one of which must be this host.")
 	case o.Pull && o.Start == "":
-		return 0, admin.Failed("Token ranges must be specified when performing pull repair. Please specify at least one token range which both hosts have in common.")
+		return 0, operations.Failed("Token ranges must be specified when performing pull repair. Please specify at least one token range which both hosts have in common.")
 	case o.PaxosOnly && (o.Preview || o.Validate):
-		return 0, admin.Failed("paxosOnly must be set to false for preview repairs")
+		return 0, operations.Failed("paxosOnly must be set to false for preview repairs")
 	}
 	known := rs.opts.Cluster.Datacenters()
 	if unknown := sliceutil.Filter(o.DataCenters, func(dc string) bool { return !slices.Contains(known, dc) }); len(unknown) > 0 {
-		return 0, admin.Failed("data center(s) [%s] not found; the cluster has [%s]", strings.Join(unknown, ", "), strings.Join(known, ", "))
+		return 0, operations.Failed("data center(s) [%s] not found; the cluster has [%s]", strings.Join(unknown, ", "), strings.Join(known, ", "))
 	}
 	var err error
 	// If this node is not among the hosts, the repair itself fails, with Cassandra's message.
 	if o.Hosts, err = rs.opts.Cluster.Resolve(rs.opts.Life, o.Hosts); err != nil && isAmong(rs.opts.Self, o.Hosts) {
-		return 0, admin.Failed("Unknown host specified %v", err)
+		return 0, operations.Failed("Unknown host specified %v", err)
 	}
 	o.Preview = o.Preview || o.Validate
 	run := rs.repairs.add(false)
@@ -122,7 +122,7 @@ func (rs *Service) Repair(o admin.RepairOptions, tables []*schema.Table) (int, e
 func (rs *Service) repairTable(t *schema.Table) error {
 	run := rs.repairs.add(false)
 	defer rs.repairs.remove(run)
-	o := &admin.RepairOptions{Names: admin.Names{Keyspace: t.Keyspace}, JobThreads: 1, Full: true, IgnoreUnreplicated: true}
+	o := &operations.RepairOptions{Names: operations.Names{Keyspace: t.Keyspace}, JobThreads: 1, Full: true, IgnoreUnreplicated: true}
 	return rs.repairKeyspace(run, o, t.Keyspace, []*schema.Table{t})
 }
 
@@ -134,7 +134,7 @@ func (rs *Service) RepairPrimaryRanges(ctx context.Context, t *schema.Table) err
 	}
 	run := rs.repairs.add(false)
 	defer rs.repairs.remove(run)
-	o := &admin.RepairOptions{Names: admin.Names{Keyspace: t.Keyspace}, JobThreads: 1, Full: true, PrimaryRange: true, IgnoreUnreplicated: true}
+	o := &operations.RepairOptions{Names: operations.Names{Keyspace: t.Keyspace}, JobThreads: 1, Full: true, PrimaryRange: true, IgnoreUnreplicated: true}
 	_, err := rs.newCommand(run, o, t.Keyspace, []*schema.Table{t}).begin(ctx, s)
 	return err
 }
@@ -159,7 +159,7 @@ func (r *repairs) remove(run *repairRun) {
 }
 
 // repairAll repairs the keyspaces in order and stops at the first failure.
-func (rs *Service) repairAll(run *repairRun, o *admin.RepairOptions, tables []*schema.Table) {
+func (rs *Service) repairAll(run *repairRun, o *operations.RepairOptions, tables []*schema.Table) {
 	var err error
 	for total := len(tables); len(tables) > 0 && err == nil; {
 		rs.repairs.mu.Lock()
@@ -189,7 +189,7 @@ func (rs *Service) repairAll(run *repairRun, o *admin.RepairOptions, tables []*s
 func (rs *Service) addLine(run *repairRun, format string, args ...any) {
 	rs.repairs.mu.Lock()
 	defer rs.repairs.mu.Unlock()
-	run.lines = append(run.lines, admin.RepairLine{At: time.Now().UnixMilli(), Text: fmt.Sprintf(format, args...)})
+	run.lines = append(run.lines, operations.RepairLine{At: time.Now().UnixMilli(), Text: fmt.Sprintf(format, args...)})
 	close(run.news)
 	run.news = make(chan struct{})
 }
@@ -209,7 +209,7 @@ func (r *repairs) advance(run *repairRun, part float64) {
 	run.done += part
 }
 
-func (rs *Service) repairKeyspace(run *repairRun, o *admin.RepairOptions, ks string, tables []*schema.Table) error {
+func (rs *Service) repairKeyspace(run *repairRun, o *operations.RepairOptions, ks string, tables []*schema.Table) error {
 	if rs.opts.Cluster.Metadata().Placed[ks] != nil {
 		rs.addLine(run, "Waiting until the data of keyspace '%s' have moved to their new replicas", ks)
 	}
@@ -230,7 +230,7 @@ func (rs *Service) repairKeyspace(run *repairRun, o *admin.RepairOptions, ks str
 	c := rs.newCommand(run, o, ks, tables)
 	result, err := c.begin(rs.opts.Life, s)
 	if err != nil {
-		err = admin.Failed("Repair command #%d failed with error %v", c.number, err)
+		err = operations.Failed("Repair command #%d failed with error %v", c.number, err)
 		rs.announce(run, "%v", err)
 		rs.announce(run, "Repair command #%d finished with error", c.number)
 		return err
@@ -272,7 +272,7 @@ func inWords(d time.Duration) string {
 }
 
 // RepairProgress implements admin.Repairer.
-func (rs *Service) RepairProgress(ctx context.Context, id, lines int) (admin.RepairProgress, error) {
+func (rs *Service) RepairProgress(ctx context.Context, id, lines int) (operations.RepairProgress, error) {
 	late := time.After(repairWait)
 	for {
 		r := &rs.repairs
@@ -280,10 +280,10 @@ func (rs *Service) RepairProgress(ctx context.Context, id, lines int) (admin.Rep
 		i := slices.IndexFunc(r.list, func(x *repairRun) bool { return x.id == id })
 		if i < 0 || lines < 0 || lines > len(r.list[i].lines) {
 			r.mu.Unlock()
-			return admin.RepairProgress{}, admin.Argument("there is no repair %d with %d lines", id, lines)
+			return operations.RepairProgress{}, operations.Argument("there is no repair %d with %d lines", id, lines)
 		}
 		run := r.list[i]
-		out := admin.RepairProgress{Lines: slices.Clone(run.lines[lines:]), Ended: run.ended, Error: run.err, Done: run.done, Total: run.total}
+		out := operations.RepairProgress{Lines: slices.Clone(run.lines[lines:]), Ended: run.ended, Error: run.err, Done: run.done, Total: run.total}
 		news := run.news
 		r.mu.Unlock()
 		if len(out.Lines) > 0 || out.Ended {
@@ -300,16 +300,16 @@ func (rs *Service) RepairProgress(ctx context.Context, id, lines int) (admin.Rep
 }
 
 // Repairs implements admin.Repairer.
-func (rs *Service) Repairs() []admin.RepairSession {
+func (rs *Service) Repairs() []operations.RepairSession {
 	rs.repairs.mu.Lock()
 	defer rs.repairs.mu.Unlock()
-	out := []admin.RepairSession{}
+	out := []operations.RepairSession{}
 	for _, run := range rs.repairs.list {
 		if run.cancel == nil {
 			continue
 		}
 		last := run.lines[len(run.lines)-1].At
-		out = append(out, admin.RepairSession{
+		out = append(out, operations.RepairSession{
 			ID: run.session.String(), State: "REPAIRING", LastActivity: (time.Now().UnixMilli() - last) / 1000,
 			Coordinator: rs.opts.Self.Internode.String(), Participants: slices.Clone(run.nodes), Done: run.done, Total: run.total,
 		})
@@ -327,5 +327,5 @@ func (rs *Service) CancelRepair(session string) error {
 			return nil
 		}
 	}
-	return admin.Argument("Session %s does not exist", session)
+	return operations.Argument("Session %s does not exist", session)
 }

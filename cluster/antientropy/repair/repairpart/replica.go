@@ -13,12 +13,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/antientropy/repair/autorepair"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -341,15 +341,15 @@ func (c *repairCommand) conclude(ctx context.Context, sessions []*repairSession,
 }
 
 // RepairSummary implements admin.Repairer.
-func (rs *Service) RepairSummary(tables []*schema.Table) ([]admin.RepairSummary, error) {
-	out := []admin.RepairSummary{}
+func (rs *Service) RepairSummary(tables []*schema.Table) ([]operations.RepairSummary, error) {
+	out := []operations.RepairSummary{}
 	for _, t := range tables {
 		p := rs.opts.Cluster.State().Placements.Of(t.Keyspace)
 		if p == nil || p.Strategy.Kind == ring.Local {
 			continue
 		}
 		oldest, newest := rs.opts.Retention.ledger.Times(t.ID, rs.opts.Retention.ledger.Shared(p))
-		s := admin.RepairSummary{Keyspace: t.Keyspace, Table: t.Name, Oldest: max(oldest.UnixMilli(), 0), Newest: max(newest.UnixMilli(), 0)}
+		s := operations.RepairSummary{Keyspace: t.Keyspace, Table: t.Name, Oldest: max(oldest.UnixMilli(), 0), Newest: max(newest.UnixMilli(), 0)}
 		var prepared time.Time
 		for id, x := range rs.repairs.pending.Range {
 			if note := x.(*Note); time.Since(note.prepared) > pendingFor {

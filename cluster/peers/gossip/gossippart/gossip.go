@@ -10,13 +10,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/internode"
 	"github.com/helenusdb/helenus/cluster/internal/lifetime"
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/internal/needs"
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/peers/clock"
 	"github.com/helenusdb/helenus/cluster/peers/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -193,21 +193,21 @@ func (gs *Gossiper) TellLoad() {
 	}
 }
 
-// LoadOf returns a node's gossiped load, or admin.UnknownLoad.
+// LoadOf returns a node's gossiped load, or operations.UnknownLoad.
 func (gs *Gossiper) LoadOf(x *ring.Node) int64 {
 	if x.ID == gs.opts.Self.ID {
 		if load, err := gs.opts.Store.Load(); err == nil {
 			return load
 		}
-		return admin.UnknownLoad
+		return operations.UnknownLoad
 	}
 	p := gs.opts.Peers
 	if p == nil {
-		return admin.UnknownLoad
+		return operations.UnknownLoad
 	}
 	load, err := strconv.ParseFloat(p.Gossip.Value(x.Internode, gossip.Load), 64)
 	if err != nil {
-		return admin.UnknownLoad
+		return operations.UnknownLoad
 	}
 	return int64(load)
 }
@@ -263,12 +263,12 @@ const (
 )
 
 // Gossip implements admin.Ringer.
-func (gs *Gossiper) Gossip() []admin.GossipEndpoint {
-	var out []admin.GossipEndpoint
+func (gs *Gossiper) Gossip() []operations.GossipEndpoint {
+	var out []operations.GossipEndpoint
 	for _, e := range gs.Endpoints() {
-		x := admin.GossipEndpoint{Address: e.Addr.Addr().String(), Port: int(e.Addr.Port()), Generation: e.Generation, Heartbeat: e.Heartbeat}
+		x := operations.GossipEndpoint{Address: e.Addr.Addr().String(), Port: int(e.Addr.Port()), Generation: e.Generation, Heartbeat: e.Heartbeat}
 		for _, v := range e.Values {
-			x.States = append(x.States, admin.GossipState{Name: v.State.String(), Version: v.Version, Value: v.Text})
+			x.States = append(x.States, operations.GossipState{Name: v.State.String(), Version: v.Version, Value: v.Text})
 		}
 		out = append(out, x)
 	}
@@ -276,13 +276,13 @@ func (gs *Gossiper) Gossip() []admin.GossipEndpoint {
 }
 
 // Phi implements admin.Ringer.
-func (gs *Gossiper) Phi() []admin.Phi {
+func (gs *Gossiper) Phi() []operations.Phi {
 	p := gs.opts.Peers
 	if p == nil {
 		return nil
 	}
 	phi := p.Gossip.Phi()
-	return sliceutil.Append(nil, slices.SortedFunc(maps.Keys(phi), netip.AddrPort.Compare), func(a netip.AddrPort) admin.Phi {
-		return admin.Phi{Address: a.Addr().String(), Port: int(a.Port()), Phi: phi[a]}
+	return sliceutil.Append(nil, slices.SortedFunc(maps.Keys(phi), netip.AddrPort.Compare), func(a netip.AddrPort) operations.Phi {
+		return operations.Phi{Address: a.Addr().String(), Port: int(a.Port()), Phi: phi[a]}
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/connect"
@@ -74,13 +75,13 @@ var errCaughtUp = errors.New("all earlier writes are printed")
 const outageTime = time.Minute
 
 // pull asks the first node that answers.
-func (t *feedTail) pull(ctx context.Context, p admin.FeedPull) (b admin.FeedBatch, err error) {
+func (t *feedTail) pull(ctx context.Context, p operations.FeedPull) (b operations.FeedBatch, err error) {
 	for failures, deadline := 1, time.Now().Add(outageTime); ; failures++ {
 		if err = t.nodes[0].Call(ctx, admin.FeedPullVerb.Name, p, &b); err == nil {
 			break
 		}
-		refusal, answered := errors.AsType[*admin.Error](err)
-		if answered && refusal.Kind != admin.KindFailed || !t.reached && failures >= len(t.nodes) || time.Now().After(deadline) {
+		refusal, answered := errors.AsType[*operations.Error](err)
+		if answered && refusal.Kind != operations.KindFailed || !t.reached && failures >= len(t.nodes) || time.Now().After(deadline) {
 			return b, err
 		}
 		t.nodes = append(t.nodes[1:], t.nodes[0])
@@ -104,7 +105,7 @@ func (t *feedTail) pull(ctx context.Context, p admin.FeedPull) (b admin.FeedBatc
 	return b, nil
 }
 
-func (t *feedTail) print(batch []admin.FeedMessage) error {
+func (t *feedTail) print(batch []operations.FeedMessage) error {
 	for _, m := range batch {
 		at, isMark := m.Resolved()
 		if t.caughtUp = t.caughtUp || t.once && isMark && at.After(t.began); t.marks || !isMark {

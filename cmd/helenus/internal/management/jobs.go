@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // maxJobs limits how many jobs the server remembers, including the running ones. If cass-operator no longer finds a job, it starts the job
@@ -98,17 +99,17 @@ func (s *Server) beginVerb(w http.ResponseWriter, verb *admin.Spec, arguments an
 }
 
 // readTables reads the body of a call about tables. An empty body means all tables.
-func readTables(r *http.Request) (a admin.CleanupArguments, err error) {
+func readTables(r *http.Request) (a operations.CleanupArguments, err error) {
 	var body struct {
 		Keyspace string      `json:"keyspace_name"`
 		Tables   []string    `json:"tables"`
 		Jobs     json.Number `json:"jobs"`
 	}
 	if err := json.NewDecoder(io.LimitReader(r.Body, maxBody)).Decode(&body); err != nil && !errors.Is(err, io.EOF) {
-		return a, admin.Argument("body: %v", err)
+		return a, operations.Argument("body: %v", err)
 	}
 	if a.Jobs, err = strconv.Atoi(body.Jobs.String()); err != nil && body.Jobs != "" {
-		return a, admin.Argument("jobs: %v", err)
+		return a, operations.Argument("jobs: %v", err)
 	}
 	a.Keyspace, a.Tables, a.Jobs = body.Keyspace, body.Tables, max(a.Jobs, 0)
 	return a, nil
@@ -131,5 +132,5 @@ func (s *Server) flush(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Server) rebuild(w http.ResponseWriter, r *http.Request) error {
-	return s.beginVerb(w, admin.RebuildVerb.Spec, admin.RebuildOptions{DataCenter: r.URL.Query().Get("src_dc")})
+	return s.beginVerb(w, admin.RebuildVerb.Spec, operations.RebuildOptions{DataCenter: r.URL.Query().Get("src_dc")})
 }

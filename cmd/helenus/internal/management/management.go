@@ -25,6 +25,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/report"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -101,7 +102,7 @@ func New(o Options) (*Server, error) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			if err := route(w, r); err != nil {
 				status := http.StatusInternalServerError
-				if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindArgument {
+				if e, ok := errors.AsType[*operations.Error](err); ok && e.Kind == operations.KindArgument {
 					status = http.StatusBadRequest
 				}
 				if r.Method == http.MethodPost { // the query is left out, because it may have a password
@@ -177,7 +178,7 @@ func (s *Server) running() (Node, error) {
 func (s *Server) start(w http.ResponseWriter, r *http.Request) error {
 	replace := r.URL.Query().Get("replace_ip")
 	if _, err := netip.ParseAddr(replace); replace != "" && err != nil {
-		return admin.Argument("replace_ip: %v", err)
+		return operations.Argument("replace_ip: %v", err)
 	}
 	if !s.Order(replace) {
 		w.WriteHeader(http.StatusAccepted)
@@ -228,7 +229,7 @@ func (s *Server) putRole(_ http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if q.Get("username") == "" || q.Get("password") == "" {
-		return admin.Argument("a role needs a username and a password")
+		return operations.Argument("a role needs a username and a password")
 	}
 	n, err := s.running()
 	if err != nil {
@@ -242,7 +243,7 @@ func truth(r *http.Request, name string) (bool, error) {
 	text := r.URL.Query().Get(name)
 	value, err := strconv.ParseBool(text)
 	if text != "" && err != nil {
-		return false, admin.Argument("%s: expected true or false", name)
+		return false, operations.Argument("%s: expected true or false", name)
 	}
 	return value, nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/report"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -47,7 +48,7 @@ func (n *node) View() report.View {
 	for i := range byte(3) {
 		at := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1 + i}), 7000)
 		x := &ring.Node{ID: schema.UUID{i}, Internode: at, Native: at, DC: "dc", Rack: "rack", Tokens: []token.Token{token.Murmur3{}.Token([]byte{i})}}
-		all, v.Members[x] = append(all, x), report.Member{Shown: x, Self: i == 0, Up: int(i) < 3-n.down, State: "NORMAL", Load: admin.UnknownLoad}
+		all, v.Members[x] = append(all, x), report.Member{Shown: x, Self: i == 0, Up: int(i) < 3-n.down, State: "NORMAL", Load: operations.UnknownLoad}
 	}
 	v.Topology = ring.New(all)
 	return v

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
@@ -54,7 +54,7 @@ func (s *Server) probeCluster(_ http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
 	copies, err := strconv.Atoi(q.Get("rf_per_dc"))
 	if level := q.Get("consistency_level"); err != nil || copies < 1 || level != "LOCAL_QUORUM" {
-		return admin.Argument("expected consistency_level=LOCAL_QUORUM, and a positive rf_per_dc")
+		return operations.Argument("expected consistency_level=LOCAL_QUORUM, and a positive rf_per_dc")
 	}
 	if s.departure() == left { // this node has left, so the other pods' probes decide whether the ring is healthy
 		return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/connect"
@@ -55,7 +56,7 @@ func FolderNamedAsStep(args []string) []string {
 // liveFlags holds the options of a subcommand of a live migration.
 type liveFlags struct {
 	connect.ClusterFlags
-	step                               admin.MigrationStep
+	step                               operations.MigrationStep
 	passwordFile, ca, certificate, key string
 	rate                               float64
 	detach, drop, json                 bool
@@ -65,7 +66,7 @@ func liveCommand(name, short, done string) *cobra.Command {
 	if name == "send" {
 		return sendCommand(short)
 	}
-	f := &liveFlags{step: admin.MigrationStep{Step: name}}
+	f := &liveFlags{step: operations.MigrationStep{Step: name}}
 	cmd := &cobra.Command{Use: name, Short: short, Args: cobra.NoArgs}
 	f.AddAccess(cmd)
 	flags := cmd.Flags()
@@ -170,7 +171,7 @@ func (f *liveFlags) run(ctx context.Context, c *nodetool.Client, out io.Writer, 
 		}
 		return printMigration(out, &st)
 	}
-	var res admin.MigrationResult
+	var res operations.MigrationResult
 	if err := c.Call(ctx, admin.MigrationStepVerb.Name, f.step, &res); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/migration/foreign"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/connect"
@@ -54,16 +55,16 @@ func sendCommand(short string) *cobra.Command {
 }
 
 func (f *sendFlags) send(ctx context.Context, c *backup.Cluster, dirs []string, out io.Writer) error {
-	var res admin.MigrationResult
+	var res operations.MigrationResult
 	node := nodetool.NewClient(backup.AdminAddress(f.Hosts[0]), f.Access)
-	step := func(a admin.MigrationStep) error { return node.Call(ctx, admin.MigrationStepVerb.Name, a, &res) }
-	if err := step(admin.MigrationStep{Step: "send", Sender: f.sender}); err != nil {
+	step := func(a operations.MigrationStep) error { return node.Call(ctx, admin.MigrationStepVerb.Name, a, &res) }
+	if err := step(operations.MigrationStep{Step: "send", Sender: f.sender}); err != nil {
 		return err
 	}
 	tag, named := res.Shipment.Tag, res.Shipment.Host
 	found, err := foreign.ReadSnapshot(ctx, vfs.OS{}, dirs, tag)
 	if err == nil && found.Self != nil {
-		err = step(admin.MigrationStep{Step: "send", Sender: found.Self.ID.String()})
+		err = step(operations.MigrationStep{Step: "send", Sender: found.Self.ID.String()})
 	}
 	shipment := res.Shipment
 	switch {
@@ -81,7 +82,7 @@ func (f *sendFlags) send(ctx context.Context, c *backup.Cluster, dirs []string, 
 	o := backup.RestoreOptions{Jobs: f.Jobs, TempDir: f.tempDir, Report: &backup.Report{Out: bar}}
 	if err := backup.Send(ctx, c, shipment, found, o, func() (bool, error) {
 		shipment.Altered = nil // The node does not need the definitions back, and limits the size of a request.
-		err := step(admin.MigrationStep{Step: "sent", Sent: shipment})
+		err := step(operations.MigrationStep{Step: "sent", Sent: shipment})
 		return res.Complete, err
 	}); err != nil {
 		return err

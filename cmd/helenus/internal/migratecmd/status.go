@@ -12,19 +12,20 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/migration"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
-func migrationStatus(ctx context.Context, c *nodetool.Client) (st admin.MigrationStatus, err error) {
+func migrationStatus(ctx context.Context, c *nodetool.Client) (st operations.MigrationStatus, err error) {
 	err = c.Call(ctx, admin.MigrationStatusVerb.Name, admin.Nothing{}, &st)
 	return st, err
 }
 
 // waits returns one line of text for each problem that blocks a live migration.
-func waits(st *admin.MigrationStatus) []string {
+func waits(st *operations.MigrationStatus) []string {
 	lines := sliceutil.Append(slices.Clone(st.Problems), st.Clients, func(c string) string { return "Still at the origin: " + c })
 	if len(st.Unsent) > 0 {
 		lines = append(lines, fmt.Sprintf("Snapshot %s has not come from: %s", st.Snapshot, strings.Join(st.Unsent, ", ")))
@@ -53,7 +54,7 @@ func awaitNodes(ctx context.Context, c *nodetool.Client, out io.Writer, step str
 		if step == "verify" && st.Phase == "copy" {
 			return errors.New("a table must be copied again, for example because the origin has truncated it: run helenus migrate copy --from-snapshots")
 		}
-		if sliceutil.All(st.Nodes, func(n admin.MigrationNode) bool { return n.Done == 1 && n.Problem == "" }) {
+		if sliceutil.All(st.Nodes, func(n operations.MigrationNode) bool { return n.Done == 1 && n.Problem == "" }) {
 			bar.Close()
 			return printMigration(out, &st)
 		}
@@ -84,7 +85,7 @@ func awaitNodes(ctx context.Context, c *nodetool.Client, out io.Writer, step str
 	}
 }
 
-func printMigration(out io.Writer, st *admin.MigrationStatus) error {
+func printMigration(out io.Writer, st *operations.MigrationStatus) error {
 	if st.Phase == "" {
 		_, err := fmt.Fprintln(out, "Nothing is being migrated.")
 		return err

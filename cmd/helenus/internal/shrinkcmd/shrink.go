@@ -20,6 +20,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -176,7 +177,7 @@ func (n *numbered) decommission(ctx context.Context, i int, m admin.Member) erro
 		return fmt.Errorf("%s leads to the node %s, not to %s", name, info.ID, m.HostID)
 	}
 	err = c.Call(ctx, admin.DecommissionVerb.Name, admin.DecommissionArguments{}, nil)
-	if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindRefused {
+	if e, ok := errors.AsType[*operations.Error](err); ok && e.Kind == operations.KindRefused {
 		return refusef("%s stays. It says: %w", name, err)
 	}
 	return err

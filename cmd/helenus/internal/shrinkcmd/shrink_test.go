@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/internal/dialer"
 )
 
@@ -78,7 +79,7 @@ func onePod(t *testing.T, ring string) *numbered {
 			return
 		}
 		w.WriteHeader(http.StatusInternalServerError)
-		json.NewEncoder(w).Encode(admin.Failed("the node is starting"))
+		json.NewEncoder(w).Encode(operations.Failed("the node is starting"))
 	}))
 	t.Cleanup(s.Close)
 	n.address = func(i int) string {
@@ -122,7 +123,7 @@ func TestShrinkSteps(t *testing.T) {
 				answer, known := map[string]any{
 					"status": admin.Status{Members: now}, "info": admin.Info{ID: members[c.answers].HostID},
 					"describecluster": admin.Cluster{Keyspaces: []admin.Replication{{Keyspace: "shop", Class: "SimpleStrategy", Options: map[string]string{"replication_factor": c.replicas}}}},
-					"vitals":          admin.ClusterVitals{Nodes: []admin.NodeVitals{{HostID: members[0].HostID, Vitals: &admin.Vitals{DiskFree: c.free}}}},
+					"vitals":          admin.ClusterVitals{Nodes: []admin.NodeVitals{{HostID: members[0].HostID, Vitals: &operations.Vitals{DiskFree: c.free}}}},
 				}[path.Base(r.URL.Path)]
 				if !known && r.Method == http.MethodPost {
 					verb.Store(path.Base(r.URL.Path))

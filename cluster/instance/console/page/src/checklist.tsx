@@ -3,7 +3,7 @@ import { access, call, inSession } from "./api";
 import { cut } from "./format";
 import { Card, Problem, useAnswer } from "./parts";
 
-/** These are the types of cluster/admin/checkup.go. */
+/** These are the types of cluster/operations/checkup.go. */
 type Verdict = "ok" | "unknown" | "unsafe";
 
 interface Check { name: string; goal: string; verdict: Verdict; findings?: { problem: string; mend?: string; command?: string }[] }

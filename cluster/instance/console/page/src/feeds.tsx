@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { bytes, count, number } from "./format";
 import { Card, Problem, Progress } from "./parts";
 
-/** Feed is the state of a change feed, as in admin.FeedStatus. */
+/** Feed is the state of a change feed, as in operations.FeedStatus. */
 export interface Feed {
   name: string; state: string; runner?: string; lag_ms: number; sent: number; backlog_bytes: number; scans: number; scan_percent: number;
   reason?: string; error?: string; last_error?: string; warning?: string;

@@ -6,7 +6,7 @@ import { type Answer, pollTime, useAnswer } from "./parts";
 
 interface Requests { count: number; p50: number; p99: number }
 
-/** Vitals and NodeVitals are the types of cluster/admin. */
+/** Vitals and NodeVitals are the types of cluster/operations and cluster/admin. */
 export interface Vitals {
   version: string;
   at: number;
