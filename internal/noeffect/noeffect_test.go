@@ -75,7 +75,7 @@ func (s *source) tableOptions() (all []declared) {
 	for _, name := range s.wordsOf("tableOptions") {
 		f := fields[cmp.Or(spelled[name], strings.ReplaceAll(name, "_", ""))]
 		isData := name == "id" || name == "comment" || name == "extensions"
-		all = append(all, declared{name, isData || f != nil && s.isRead(f, "cql/schema/", "cluster/operations/system/", "cmd/")})
+		all = append(all, declared{name, isData || (f != nil && s.isRead(f, "cql/schema/", "cluster/operations/system/", "cmd/"))})
 	}
 	return all
 }

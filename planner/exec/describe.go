@@ -78,7 +78,8 @@ func describeStart(state []byte, snap *schema.Snapshot, n int) (int, error) {
 	if len(state) != len(version)+4 {
 		return 0, cql.Protocolf("Invalid value for the paging state")
 	}
-	if version = schema.UUID(state); version != snap.Version {
+	version = schema.UUID(state)
+	if version != snap.Version {
 		return 0, errDescribeChanged
 	}
 	start := binary.BigEndian.Uint32(state[len(version):])

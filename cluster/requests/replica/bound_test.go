@@ -252,13 +252,15 @@ func TestForgottenPromisesMove(t *testing.T) {
 		drawTicket(source, 1, func(int, int64) {})
 		r.Run(100 * time.Millisecond)
 		promised := r.World.Now().UnixMicro()
-		if heir.Replica.Events().InheritForgotten(source.Replica.Events().Records()); heir.Replica.ForgottenBallots() != 0 {
+		heir.Replica.Events().InheritForgotten(source.Replica.Events().Records())
+		if heir.Replica.ForgottenBallots() != 0 {
 			t.Error("a node that has forgotten nothing has passed on a bound")
 		}
 		source.Reboot()
 		heir.Replica.Events().InheritForgotten(source.Replica.Events().Records())
 		heir.Must(heir.Engine.Sync())
-		if heir.Reboot(); heir.Replica.ForgottenBallots() < promised {
+		heir.Reboot()
+		if heir.Replica.ForgottenBallots() < promised {
 			t.Error("the heir would accept a ballot that the source may have promised to refuse")
 		}
 	})

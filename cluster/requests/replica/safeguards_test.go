@@ -136,7 +136,8 @@ func TestReplicaWithLostDisk(t *testing.T) {
 		var got simring.Tally
 		x := &simring.Register{Key: simring.IntBytes(0), Acked: 1, Next: 2}
 		for _, n := range []*simring.Node{emptied, absent} {
-			if n.ReadRegister(x, &got); claim(n, 0) {
+			n.ReadRegister(x, &got)
+			if claim(n, 0) {
 				r.T.Error("a register was claimed twice")
 			}
 		}

@@ -115,7 +115,8 @@ func TestTimeOfClient(t *testing.T) {
 		x, record := l.Transaction([]int{1}, []int{3}, nil)
 		x.Now, x.FixedNow = l.World.Now().Add(time.Hour).Unix(), true
 		n.Runner.Start(n.Life, n.Coord, x, cql.Quorum, func(err error) { record.Outcome = l.OutcomeOf(err) })
-		if l.Pass(time.Second); !leaseIsGone(l, record) || leaseIsGone(l, l.Do(n, []int{1}, nil)) {
+		l.Pass(time.Second)
+		if !leaseIsGone(l, record) || leaseIsGone(l, l.Do(n, []int{1}, nil)) {
 			t.Errorf("%d nodes: the client's time does not count, or stays", nodes)
 		}
 		l.Close()
@@ -178,7 +179,8 @@ func TestConditionalWriteAfterMode(t *testing.T) {
 		writeAhead(l, 1)
 		n, table := l.Nodes[0], l.Lists[0]
 		l.Do(n, nil, []int{0, 1}) // both lists get one timestamp
-		if l.Pass(simring.Moment); !isAhead(l.Ring, table) {
+		l.Pass(simring.Moment)
+		if !isAhead(l.Ring, table) {
 			t.Fatal("the table has no timestamp from the future")
 		}
 		table.Options.Transactions.Mode = schema.TransactionsOff

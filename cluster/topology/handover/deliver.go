@@ -122,7 +122,7 @@ func (k *Keeper) carryOut(ctx context.Context, s *metadata.State, d *delivery) (
 		k.fence.Store(&fence{s.Generation, s.Shifted})
 	}
 	sweep := &repair.Sweep{Parts: k.parts(s, d), Preview: d.stage == metadata.Doubtful, Window: k.o.Window, Tally: new(repair.Tally)}
-	if err := sweep.Run(ctx, k.o.Coordinator); err != nil || !d.complete() || sweep.Preview && sweep.Tally.Sent.Load() > 0 {
+	if err := sweep.Run(ctx, k.o.Coordinator); err != nil || !d.complete() || (sweep.Preview && sweep.Tally.Sent.Load() > 0) {
 		return false, err
 	}
 	for _, n := range d.up {

@@ -174,7 +174,8 @@ func plan(ctx context.Context, c *Cluster, o *Options) (*Manifest, error) {
 	if err := m.noteLacks(c); err != nil {
 		return nil, err
 	}
-	if m.notePartial(c); c.hasAll() {
+	m.notePartial(c)
+	if c.hasAll() {
 		return m, nil
 	}
 	for _, name := range m.Keyspaces {
