@@ -10,17 +10,11 @@ if [ "$NAMED" != none ] && [ "$NAMED" != "${LAST_NAMED:-$RING_SIZE}" ]; then
   trap - ERR
 fi
 {{- end }}
-if ! helenus shrink --help | grep -q -e --no-decommission; then
-  # This is an early image of version 0.1.0, which would decommission in any case.
-  if [ -n "$flags" ]; then
-    [ "${RING_SIZE:-$REPLICAS}" -le "$REPLICAS" ]
-    exit
-  fi
 {{- if not .root.Values.restartWhileDown }}
-elif [ -n "$RING_SIZE" ] && [ "$TEMPLATE" != "$RING_TEMPLATE" ]; then
+if [ -n "$RING_SIZE" ] && [ "$TEMPLATE" != "$RING_TEMPLATE" ]; then
   flags="$flags --before-restart 12s"
-{{- end }}
 fi
+{{- end }}
 if [ -z "$ENCRYPTS" ]; then
   export HELENUS_PLAIN_TOKEN=true
 fi

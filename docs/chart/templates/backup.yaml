@@ -61,8 +61,7 @@ spec:
   template:
     metadata: {{ $metadata }}
     spec:
-      {{- $once := `$(helenus restore --help | grep -o -m 1 -e --once)` }}{{/* early images of version 0.1.0 lack the flag */}}
-      {{- $script := printf `until %s; do sleep 2; done; exec helenus restore %s --name "$NAME" %s` (include "helenus.whole" .) $ring $once }}
+      {{- $script := printf `until %s; do sleep 2; done; exec helenus restore %s --name "$NAME" --once` (include "helenus.whole" .) $ring }}
       {{- if .Values.backup.restorePartial }}
       {{- $script = print $script " --partial" }}
       {{- end }}
