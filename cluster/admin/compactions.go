@@ -112,6 +112,10 @@ type Thresholds struct {
 }
 
 func compactionThresholds(_ context.Context, n Compactor, a TableArguments) (Thresholds, error) {
+	// Released versions answer a request that names no table. Such a request gets the thresholds that a table has by default.
+	if a.Keyspace == "" && a.Table == "" {
+		return Thresholds{Low: 4, High: 32}, nil
+	}
 	t, err := a.one(n.Schema())
 	if err != nil {
 		return Thresholds{}, err
