@@ -116,11 +116,11 @@ func (k *call) turnPatience(st *statement) time.Duration {
 	return max(limit-time.Since(k.r.Arrived), limit/2)
 }
 
-func (h *Handler) timeouts() (t cql.Timeouts) {
-	if h.o.Timeouts != nil {
-		t = h.o.Timeouts()
+func (h *Handler) timeouts() cql.Timeouts {
+	if h.o.Timeouts == nil {
+		return cql.Timeouts{}.WithDefaults()
 	}
-	return t.WithDefaults()
+	return h.o.Timeouts()
 }
 
 // lateAfter returns how long the server's watchdog waits before it answers a request with the given timeout. Normally the node itself

@@ -64,7 +64,7 @@ type Options struct {
 	// Clock converts the arrival time of a request to the node's wall time, and also returns the value for planner.Env.DeletedAt. If Clock
 	// is nil, the arrival time is the wall time.
 	Clock func(arrived time.Time) (wall time.Time, deletedAt int64)
-	// Timeouts returns how long to wait for replicas; nil means Cassandra's defaults.
+	// Timeouts returns how long to wait for replicas, with all fields set; nil means Cassandra's defaults.
 	Timeouts func() cql.Timeouts
 	// UserFunctions says whether user functions may be created and called, and how long a call may take.
 	UserFunctions function.UserSettings
