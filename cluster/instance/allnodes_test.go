@@ -180,7 +180,7 @@ func TestAllNodes(t *testing.T) {
 	})
 }
 
-// TestImportOfSnapshotOnAllNodes undoes a TRUNCATE and a DROP on nodes that flush at different speeds, so that their snapshots have different names.
+// TestImportOfSnapshotOnAllNodes undoes a TRUNCATE and a DROP on nodes that flush at different speeds.
 func TestImportOfSnapshotOnAllNodes(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
@@ -212,16 +212,12 @@ func TestImportOfSnapshotOnAllNodes(t *testing.T) {
 			out, got := s.TryTool(0, "--all-nodes import "+arguments)
 			res, err := conn.Query("SELECT k FROM ks.t")
 			check(t, err)
-			if got != code || !strings.Contains(out, text) || rows >= 0 && len(res.Rows) != rows {
+			if got != code || !strings.Contains(out, text) || len(res.Rows) != rows {
 				t.Fatalf("import %s exits with %d, and leaves %d rows:\n%s", arguments, got, len(res.Rows), out)
 			}
 		}
 		lose(100, "TRUNCATE ks.t")
-		time.Sleep(2 * time.Minute)
 		tag := lose(40, "TRUNCATE ks.t")
-		if strings.Contains(s.Tool(1, "listsnapshots"), tag) {
-			t.Fatal("the snapshots have the same name")
-		}
 		expect("--snapshot other ks t", 2, "has no snapshot other of ks.t", 0)
 		expect("ks t folder", 2, "paths and commands are not relayed", 0)
 		expect("--snapshot "+tag+" ks t", 0, "", 40)
@@ -229,6 +225,6 @@ func TestImportOfSnapshotOnAllNodes(t *testing.T) {
 		tag = lose(10, "DROP TABLE ks.t")
 		s.Run(conn, create)
 		expect("--snapshot "+tag+" ks t", 0, "", 50)
-		expect("--snapshot "+lose(10, "TRUNCATE ks.t")+" ks t", 2, "Several snapshots of this node fit", -1)
+		expect("--snapshot "+lose(10, "TRUNCATE ks.t")+" ks t", 0, "", 60)
 	})
 }
