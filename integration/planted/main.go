@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -175,7 +176,7 @@ const valuesOnly = `if a, err := Decode(encoded, &schema.Table{Clustering: make(
 const timedOut = "panic: test timed out"
 
 func main() {
-	only := flag.String("run", "", "plant only the bugs whose name contains this")
+	only := flag.String("run", "", "plant only the bugs whose name matches this regular expression")
 	seeds := flag.Int("seeds", 200, "how many seeds a test may take to find a bug")
 	verbose := flag.Bool("v", false, "print what the tests say")
 	flag.Parse()
@@ -195,7 +196,11 @@ func run(only string, seeds int, verbose bool) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	chosen := slices.DeleteFunc(trials(seeds), func(t trial) bool { return !strings.Contains(t.name, only) })
+	pattern, err := regexp.Compile(only)
+	if err != nil {
+		return err
+	}
+	chosen := slices.DeleteFunc(trials(seeds), func(t trial) bool { return !pattern.MatchString(t.name) })
 	if len(chosen) == 0 {
 		return fmt.Errorf("no bug has %q in its name", only)
 	}
