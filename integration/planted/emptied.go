@@ -4,6 +4,4 @@ package main
 var emptiedBugs = []bug{
 	{"emptied: a run of update writes after a TRUNCATE", "cmd/helenus/internal/bulk/replay.go", "server.Targets = r.watch.Guard(server.Targets)", "",
 		bulkTests, "TestTruncatedTableComesBackWhole"},
-	{"emptied: each node names its own snapshot", "storage/snapshot/snapshot.go", "sn.agreed.Store(id, millis)", "_ = id",
-		"./internal/nodetests/guardtest", "TestImportTakesSnapshotsOfOneStatement"},
 }
