@@ -199,6 +199,7 @@ func (ops *Service) OpenSnapshotFile(a operations.SnapshotFile) (io.ReadCloser, 
 // restoreStaging returns the target table of a restore, and the staging area that collects the restore's files. If the table is truncated
 // or the node's ranges change, the restore gets a new staging area and begins again.
 func (ops *Service) restoreStaging(r operations.RestoreTarget) (*schema.Table, *transfer.Staging, error) {
+	ops.lastRestoreStep.Store(new(time.Now()))
 	s := ops.opts.Cluster.State()
 	t := s.Snapshot.ByID.At(r.TableID)
 	if t == nil {
@@ -269,6 +270,10 @@ const abandonedAfter, abandonedEvery = 7 * 24 * time.Hour, 6 * time.Hour
 // ExpireRestores removes the files of abandoned restores until the node ends.
 func (ops *Service) ExpireRestores() {
 	for wait := expireEvery; pulse.Sleep(ops.opts.Life, wait) == nil; wait = abandonedEvery {
+		// The times of files cannot tell that a restore is running, if their file system has another clock.
+		if last := ops.lastRestoreStep.Load(); last != nil && time.Since(*last) < time.Hour {
+			continue
+		}
 		if err := ops.opts.Engine.Transfers().ExpireStaged(ops.opts.Clock.Earliest().Add(-abandonedAfter), ops.opts.Log); err != nil {
 			ops.opts.Log.Error("Removal of the files of abandoned restores", slog.String("error", err.Error()))
 		}

@@ -6,6 +6,8 @@ import (
 	"encoding/hex"
 	"path"
 	"path/filepath"
+	"sync/atomic"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/localdata"
 	"github.com/helenusdb/helenus/cluster/operations"
@@ -25,6 +27,8 @@ type Service struct {
 	parcels longlock.Disk
 	// estimating is held during a compression estimate, so that only one takes memory and a processor at a time.
 	estimating longlock.Disk
+	// lastRestoreStep is when a restore has last called this node, or nil.
+	lastRestoreStep atomic.Pointer[time.Time]
 }
 
 // SetCompactionThresholds implements admin.Maintainer.
