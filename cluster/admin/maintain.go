@@ -163,6 +163,7 @@ type ImportArguments struct {
 	operations.Import
 }
 
+// Selected returns the table on which the command works.
 func (a ImportArguments) Selected() operations.Names {
 	return operations.Names{Keyspace: a.Keyspace, Tables: []string{a.Table}}
 }

@@ -59,6 +59,7 @@ func whileAble[R any](ctx context.Context, node any, name string, needs traits, 
 // The interface "naming" is implemented by the argument types that hold table names.
 type naming interface{ Selected() operations.Names }
 
+// Selected returns the table on which the command works.
 func (a TableArguments) Selected() operations.Names {
 	return operations.Names{Keyspace: a.Keyspace, Tables: []string{a.Table}}
 }

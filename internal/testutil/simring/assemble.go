@@ -48,18 +48,29 @@ func (n *Node) assemble() {
 	n.hints.Start()
 }
 
+// Must ends the test if there is an error.
 func (n *Node) Must(err error) {
 	if n.Ring.T.Helper(); err != nil {
 		n.Ring.T.Fatal(err)
 	}
 }
 
-func (n *Node) Table(id schema.UUID) *schema.Table      { return n.TableOf(id) }
-func (n *Node) Placement(*schema.Table) *ring.Placement { return n.KnownPlacement() }
-func (n *Node) HasPeers() bool                          { return len(n.Ring.Nodes) > 1 }
-func (n *Node) HasTransactions() bool                   { return n.Ring.Lists != nil }
-func (n *Node) DurableWrites(string) bool               { return true }
+// Table returns the table with an id, or nil.
+func (n *Node) Table(id schema.UUID) *schema.Table { return n.TableOf(id) }
 
+// Placement returns the replicas as this node knows them, which are the same for all tables.
+func (n *Node) Placement(*schema.Table) *ring.Placement { return n.KnownPlacement() }
+
+// HasPeers reports whether the ring has another node.
+func (n *Node) HasPeers() bool { return len(n.Ring.Nodes) > 1 }
+
+// HasTransactions reports whether the ring has the transactional tables of a ListLoad.
+func (n *Node) HasTransactions() bool { return n.Ring.Lists != nil }
+
+// DurableWrites is true for each keyspace.
+func (n *Node) DurableWrites(string) bool { return true }
+
+// Fence returns the fence of the node's mover, or 0 in a ring without a metadata log.
 func (n *Node) Fence() uint64 {
 	if n.Member == nil {
 		return 0
@@ -67,6 +78,7 @@ func (n *Node) Fence() uint64 {
 	return n.Member.mover.Fence(n.Member.Machine.State())
 }
 
+// Epoch returns the epoch of the node's metadata, or 0 in a ring without a metadata log.
 func (n *Node) Epoch() uint64 {
 	if n.Member == nil {
 		return 0
@@ -74,16 +86,19 @@ func (n *Node) Epoch() uint64 {
 	return n.Member.Machine.State().Epoch
 }
 
+// Nodes returns the members that this node knows, without the lost ones.
 func (n *Node) Nodes() []*ring.Node {
 	return sliceutil.Filter(n.KnownPlacement().Topology.Nodes(), func(x *ring.Node) bool {
 		return n.Member == nil || !n.Member.Machine.State().IsLost(x.ID)
 	})
 }
 
+// Owes reports whether the node has rows of a keyspace that it must still hand over.
 func (n *Node) Owes(keyspace string) bool {
 	return n.Member != nil && len(n.Metadata().Held(n.Self.ID, keyspace, metadata.Owed)) > 0
 }
 
+// Remade reports whether a table with a reused id may have been created after the given epoch.
 func (n *Node) Remade(table schema.UUID, epoch uint64) bool {
 	return n.Member != nil && n.Metadata().Reused[table] != 0 && epoch < n.Epoch()
 }
@@ -93,17 +108,27 @@ func (n *Node) CountOn(_ context.Context, x *ring.Node) (int64, error) {
 	return sliceutil.Find(n.Ring.Nodes, func(other *Node) bool { return other.Self.ID == x.ID }).Clock.Count(), nil
 }
 
-func (n *Node) Now() time.Time                             { return n.Host.Now() }
+// Now returns the time of the node's simulated host.
+func (n *Node) Now() time.Time { return n.Host.Now() }
+
+// AfterFunc calls f after a simulated time, and returns a function that cancels the call.
 func (n *Node) AfterFunc(d time.Duration, f func()) func() { return n.Host.AfterFunc(d, f) }
-func (n *Node) Random(below int64) int64                   { return n.Host.Rand().Int64N(below) }
-func (n *Node) Log() *slog.Logger                          { return slog.New(slog.DiscardHandler) }
-func (n *Node) Go(work func())                             { n.Spawn(work) }
+
+// Random draws a number from the run's seed.
+func (n *Node) Random(below int64) int64 { return n.Host.Rand().Int64N(below) }
+
+// Log returns a logger that drops all records.
+func (n *Node) Log() *slog.Logger { return slog.New(slog.DiscardHandler) }
+
+// Go runs work as Spawn does.
+func (n *Node) Go(work func()) { n.Spawn(work) }
 
 // Spawn delays the work by a random time, because goroutines overtake each other.
 func (n *Node) Spawn(work func()) {
 	n.AfterFunc(time.Duration(n.Random(1+int64(n.Ring.World.Faults.MaxDelay)/8)), work)
 }
 
+// NewID returns a time UUID from the node's counter.
 func (n *Node) NewID() schema.UUID {
 	return schema.UUID(paxos.Ballot{Time: n.Clock.Count(), Node: [8]byte(n.Self.ID[8:])}.UUID())
 }

@@ -22,6 +22,7 @@ func (r *Ring) Recover() {
 	r.World.Run(time.Minute)
 }
 
+// Fault brings about the kind of fault with the given number, at or around a node.
 func (r *Ring) Fault(kind int, n *Node) {
 	w := r.World
 	switch kind {
@@ -57,6 +58,7 @@ func (r *Ring) Fault(kind int, n *Node) {
 	}
 }
 
+// Reboot crashes the node, and starts it again at once.
 func (n *Node) Reboot() {
 	n.Crash()
 	n.Host.Restart()

@@ -77,10 +77,12 @@ type ListLoad struct {
 	LeaseEvery int
 }
 
+// Partition returns the partition that holds a list.
 func (l *ListLoad) Partition(list int) request.Partition {
 	return request.Partition{Table: l.Lists[list%2], Key: IntBytes(list / 2)} // two tables share each key
 }
 
+// ReadOf returns a read of a whole list.
 func (l *ListLoad) ReadOf(list int) *request.Read {
 	p := l.Partition(list)
 	return &request.Read{Table: p.Table, Keys: [][]byte{p.Key}, Now: l.World.Now().Unix()}
@@ -140,6 +142,7 @@ func expiries(history []serializable.Transaction) (all []serializable.Transactio
 	return all
 }
 
+// NumbersOf decodes the elements of a list's value.
 func NumbersOf(elements []byte) (list []int64) {
 	for b := range slices.Chunk(elements, 4) {
 		list = append(list, int64(types.Int32(b)))
@@ -220,6 +223,7 @@ func (l *ListLoad) Start(n *Node, reads, appends []int, holds func([]serializabl
 	})
 }
 
+// OutcomeOf tells from the error of a transaction whether it has taken effect.
 func (l *ListLoad) OutcomeOf(err error) serializable.Outcome {
 	if err == nil {
 		return serializable.Committed
@@ -318,6 +322,7 @@ func (l *ListLoad) Judge(by *Node, all []int) []serializable.Read {
 	return last.Reads[:min(len(all), len(last.Reads))]
 }
 
+// These are short names for the verbs of a transaction, and times that its tests wait.
 const (
 	Prepares = messaging.TransactionPrepare
 	Accepts  = messaging.TransactionAccept

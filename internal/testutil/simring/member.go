@@ -121,6 +121,7 @@ func (m *Member) widen() {
 	m.Propose(&metadata.Command{Schema: s.Carrying(step, "ks")}, func(metadata.Outcome) {})
 }
 
+// Propose gives a command an id, and proposes it to the metadata log.
 func (m *Member) Propose(c *metadata.Command, done func(metadata.Outcome)) {
 	c.ID = m.NewID()
 	m.Host.AfterFunc(0, func() { m.Machine.Propose(c, done) })
@@ -156,6 +157,7 @@ func (m *Member) applied(_, next *metadata.State, _ []schema.Event) {
 	})
 }
 
+// Await calls a function once the member has reached an epoch, unless the deadline has passed.
 func (m *Member) Await(epoch uint64, deadline time.Time, then func()) {
 	try := func() bool {
 		known := m.Machine.State().Epoch >= epoch
@@ -272,6 +274,7 @@ func (m *Member) serveStreams(s *stream.Service) {
 
 func (m *Member) String() string { return fmt.Sprint(m.Host.Addr()) }
 
+// Logger returns a logger that writes to the test's output if HELENUS_LOG is set.
 func (m *Member) Logger() *slog.Logger {
 	if os.Getenv("HELENUS_LOG") == "" {
 		return slog.New(slog.DiscardHandler)

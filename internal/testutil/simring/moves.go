@@ -78,6 +78,7 @@ func (c *MovingRing) Change() bool {
 	return true
 }
 
+// Until runs the simulation until a condition holds, and reports whether that was within the limit.
 func (c *MovingRing) Until(limit time.Duration, done func() bool) bool {
 	return c.World.RunUntil(limit, func() bool {
 		synctest.Wait()
@@ -132,6 +133,7 @@ func (c *MovingRing) someTable() schema.Change {
 	return &schema.PutTable{Table: t}
 }
 
+// Alter proposes a change of the schema, after which data move to any new replicas.
 func (c *MovingRing) Alter(by *Member, change schema.Change) {
 	by.Propose(&metadata.Command{Spread: true, Schema: &metadata.SchemaChange{
 		Base: by.Machine.State().Schema.Epoch, Change: schema.AppendChange(nil, change),
@@ -250,6 +252,7 @@ func (c *MovingRing) point(name string, at *Member) {
 
 func (c *MovingRing) disturb() { c.Hit(c.Members[c.World.Rand().IntN(len(c.Members))]) }
 
+// Hit brings about a drawn fault of a running member, which ends within LongestFault.
 func (c *MovingRing) Hit(m *Member) {
 	w := c.World
 	length := time.Duration(w.Rand().Int64N(int64(LongestFault - time.Second/10)))
@@ -268,6 +271,7 @@ func (c *MovingRing) Hit(m *Member) {
 	}
 }
 
+// Isolate cuts a member off from all others for some time.
 func (c *MovingRing) Isolate(m *Member, length time.Duration) {
 	w := c.World
 	w.Partition(m.Host)

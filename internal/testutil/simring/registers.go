@@ -42,6 +42,7 @@ func (n *Node) WriteRegister(x *Register, got *Tally) {
 	})
 }
 
+// ReadRegister reads a register at QUORUM, checks the value against its writes, and counts the result.
 func (n *Node) ReadRegister(x *Register, got *Tally) {
 	least, written := max(x.Acked, x.seen), x.Next
 	rd := &request.Read{Table: n.Ring.Table, Keys: [][]byte{x.Key}, Now: n.Host.Now().Unix()}

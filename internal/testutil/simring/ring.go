@@ -94,10 +94,12 @@ type Node struct {
 	End  context.CancelFunc
 }
 
+// New returns a ring of some nodes with the given replication factor.
 func New(t testing.TB, seed uint64, nodes, rf int) *Ring {
 	return NewOf(t, seed, nodes, rf, NewTable(1, types.TInt))
 }
 
+// Empty returns a ring without nodes, whose main table is the given one.
 func Empty(t testing.TB, seed uint64, table *schema.Table) *Ring {
 	r := &Ring{T: t, World: simulator.New(seed), Table: table, Counters: NewTable(2, types.TCounter), Viewed: viewedTable(), Deletions: NewTable(5, types.TInt)}
 	if os.Getenv("HELENUS_LOG") != "" {
@@ -212,6 +214,7 @@ func (n *Node) KnownPlacement() *ring.Placement {
 	return n.Ring.Placement
 }
 
+// Crash ends the node without warning.
 func (n *Node) Crash() {
 	n.diedAt = n.Ring.World.Now()
 	n.Host.Crash()
@@ -261,6 +264,7 @@ func (n *Node) Metadata() *metadata.State {
 	return n.Member.state.Load()
 }
 
+// TableOf returns the table with an id as this node knows it, or nil.
 func (n *Node) TableOf(id schema.UUID) *schema.Table {
 	if id == AlteredTable {
 		return n.Metadata().Schema.ByID.At(id)
@@ -287,6 +291,7 @@ func (n *Node) Alive(x *ring.Node) bool {
 	return false
 }
 
+// Call sends a message through the simulated network, unless the ring refuses its verb.
 func (n *Node) Call(to netip.AddrPort, m messaging.Message, done func([]byte, error)) {
 	if n.Ring.Sent != nil {
 		n.Ring.Sent(to, m)

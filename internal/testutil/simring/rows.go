@@ -39,6 +39,7 @@ type Partition struct {
 	Rows   [RowsEach][]*Change
 }
 
+// These are the number of rows in each partition, and the number of partitions.
 const (
 	RowsEach      = 30
 	PartitionsAll = 6

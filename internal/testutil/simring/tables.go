@@ -48,6 +48,7 @@ var (
 // AlteredTable is the id of the only table whose definition each node takes from its own metadata.
 var AlteredTable = schema.UUID{0xa1}
 
+// IntBytes encodes a CQL int.
 func IntBytes(v int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(v)) }
 
 // viewedTable returns a test table with a materialized view that is keyed by the value column.
@@ -68,6 +69,7 @@ func viewedTable() *schema.Table {
 	return base
 }
 
+// BuilderOf returns a builder for a mutation of the partition with an int key.
 func BuilderOf(t *schema.Table, k int) *request.Builder {
 	b := new(request.Builder)
 	b.Reset(t, IntBytes(k), token.Murmur3{}.Token(IntBytes(k)))
