@@ -35,10 +35,12 @@ func (s *State) ProposedAfter(before *State) (millis int64, ok bool) {
 	if s.Generation != before.Generation || s.Epoch != before.Epoch+1 {
 		return 0, false
 	}
-	for _, o := range slices.Backward(s.outcomes.all()) {
-		if o.Epoch == s.Epoch {
-			const timeVersion = 1
-			return types.TimeuuidMillis(o.Command[:]), o.Command[6]>>4 == timeVersion
+	for _, list := range [...][]Outcome{s.outcomes.recent, s.outcomes.older} {
+		for _, o := range slices.Backward(list) {
+			if o.Epoch == s.Epoch {
+				const timeVersion = 1
+				return types.TimeuuidMillis(o.Command[:]), o.Command[6]>>4 == timeVersion
+			}
 		}
 	}
 	return 0, false
