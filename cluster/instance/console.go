@@ -36,12 +36,13 @@ func newConsole(cfg *config.Config, node *node.Node, t *nativeTransport) *consol
 			_, err := l.roles.Admit(ctx, role, from)
 			return err == nil
 		}
-		o.Superuser = func(ctx context.Context, role string, from netip.Addr) bool {
-			return l.roles.Superuser(ctx, role) && admitted(ctx, role, from)
+		o.Superuser = func(ctx context.Context, role string, from netip.Addr) (bool, error) {
+			superuser, err := l.roles.Superuser(ctx, role)
+			return superuser && admitted(ctx, role, from), err
 		}
-		o.Viewer = func(ctx context.Context, role string, from netip.Addr) statements.Viewer {
+		o.Viewer = func(ctx context.Context, role string, from netip.Addr) (statements.Viewer, error) {
 			if role == "" || !admitted(ctx, role, from) {
-				return statements.Viewer{Role: role}
+				return statements.Viewer{Role: role}, nil
 			}
 			return l.roles.Viewer(ctx, role)
 		}

@@ -100,7 +100,11 @@ func (l *logins) superuser(ctx context.Context, role, password string, from neti
 	if err != nil {
 		return err
 	}
-	if !l.roles.Superuser(ctx, user) {
+	superuser, err := l.roles.Superuser(ctx, user)
+	if err != nil {
+		return err
+	}
+	if !superuser {
 		return fmt.Errorf("%s is not a superuser", user)
 	}
 	_, err = l.roles.Admit(ctx, user, from)

@@ -1,10 +1,12 @@
 package instance_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/internal/harness"
 )
@@ -169,5 +171,24 @@ func TestSystemTablesNeedNoRoles(t *testing.T) {
 		s.Run(root, "SELECT * FROM system.local", "SELECT * FROM system_schema.keyspaces")
 		_, err := root.Query("SELECT * FROM ks.t")
 		contains(t, err, "Unable to perform authorization")
+	})
+}
+
+// A role that cannot be read is not taken for an ordinary one. Its client gets an error that drivers retry on another node.
+func TestUnreadableSuperuserMayRetry(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 2, withLogins+"auth_read_consistency_level: ALL\nauth_write_consistency_level: ONE")
+		root := s.Login("cassandra")
+		s.Run(root, createKeyspace, createTable, "ALTER KEYSPACE system_auth WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}")
+		time.Sleep(time.Minute) // system_auth gets its second replica
+		check(t, s.Nodes[1].Kill())
+		time.Sleep(time.Minute)
+		for _, text := range []string{"DROP CHANGEFEED IF EXISTS f", "SELECT * FROM system_views.statements", "EXPLAIN DROP TABLE ks.t"} {
+			_, err := root.Query(text)
+			if e, ok := errors.AsType[*cql.Error](err); !ok || e.Code != cql.CodeUnavailable {
+				t.Errorf("%s: got %v, want Unavailable", text, err)
+			}
+		}
 	})
 }

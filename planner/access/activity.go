@@ -13,15 +13,19 @@ var activity = auth.Table(schema.StatementsTable.Keyspace, schema.StatementsTabl
 
 // Viewer says what a role may see of the cluster's activity. The role is "" on a node without logins. Only a permission on the table itself
 // counts, so that a role does not gain this right from an older permission on the whole keyspace.
-func (m *Manager) Viewer(ctx context.Context, role string) statements.Viewer {
-	v := statements.Viewer{Role: role}
-	if role == "" || m.Superuser(ctx, role) {
-		v.All, v.Values, v.Cancels = true, true, true
-	} else if m.o.Authorize {
-		if r, err := m.rightsOf(ctx, role); err == nil {
-			granted := r.granted.on.At(activity)
-			v.All, v.Cancels = granted.Has(auth.Select), granted.Has(auth.Modify)
-		}
+// With an error, the role sees only its own statements.
+func (m *Manager) Viewer(ctx context.Context, role string) (statements.Viewer, error) {
+	everything := statements.Viewer{Role: role, All: true, Values: true, Cancels: true}
+	if role == "" {
+		return everything, nil
 	}
-	return v
+	r, err := m.rightsOf(ctx, role)
+	if err != nil {
+		return statements.Viewer{Role: role}, unreadable(err)
+	}
+	if r.superuser {
+		return everything, nil
+	}
+	granted := r.granted.on.At(activity)
+	return statements.Viewer{Role: role, All: granted.Has(auth.Select), Cancels: granted.Has(auth.Modify)}, nil
 }

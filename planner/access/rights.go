@@ -264,10 +264,13 @@ func unreadable(err error) error {
 	return denied
 }
 
-// Superuser reports whether a role is a superuser or a member of one. It is false if the role cannot be read.
-func (m *Manager) Superuser(ctx context.Context, user string) bool {
+// Superuser reports whether a role is a superuser or a member of one. It returns false and an error if the role cannot be read.
+func (m *Manager) Superuser(ctx context.Context, user string) (bool, error) {
 	r, err := m.profiles.get(ctx, user)
-	return err == nil && r.superuser
+	if err != nil {
+		return false, unreadable(err)
+	}
+	return r.superuser, nil
 }
 
 // Unmask reports whether a role may see the masked columns of a table without their masks. The parameter "tested" lists the masked columns

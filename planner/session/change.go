@@ -36,8 +36,10 @@ func (k *call) schemaChange(ctx context.Context, p *planner.SchemaPlan) error {
 	if p.Explained != nil {
 		return k.result(k.explainChange(ctx, p.Explained))
 	}
+	// If the role cannot be read, the warnings only count the statements of other roles, and the change goes on.
+	viewer, _ := k.h.o.Access.Viewer(ctx, k.c.user)
 	// A node that hangs must not hold up the change for long.
-	change, checker := p.Guarded(k.env.Guard), k.h.Checker(ctx, k.h.o.Access.Viewer(ctx, k.c.user), time.Second/4)
+	change, checker := p.Guarded(k.env.Guard), k.h.Checker(ctx, viewer, time.Second/4)
 	res, err := k.h.o.Backend.ApplySchema(ctx, func(snap *schema.Snapshot, env *schema.Env) (schema.Result, error) {
 		res, err := change(snap, env)
 		if err == nil {
@@ -89,8 +91,12 @@ func breakWarnings(effects []impact.Effect) (warnings []string) {
 
 // explainChange lists the statements that a schema change would make worse, and changes nothing.
 func (k *call) explainChange(ctx context.Context, p *planner.SchemaPlan) (out exec.Result, err error) {
+	viewer, err := k.h.o.Access.Viewer(ctx, k.c.user)
+	if err != nil {
+		return out, err
+	}
 	var effects []impact.Effect
-	change, checker := p.Guarded(k.env.Guard), k.h.Checker(ctx, k.h.o.Access.Viewer(ctx, k.c.user), k.h.timeouts().Read)
+	change, checker := p.Guarded(k.env.Guard), k.h.Checker(ctx, viewer, k.h.timeouts().Read)
 	_, err = k.h.o.Backend.ApplySchema(ctx, func(snap *schema.Snapshot, env *schema.Env) (schema.Result, error) {
 		res, err := change(snap, env)
 		if err == nil {

@@ -117,7 +117,10 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 	switch body := st.plan.Body.(type) {
 	case *planner.SelectPlan:
 		if st.plan.Table == schema.StatementsTable {
-			ctx = k.withViewer(ctx)
+			var err error
+			if ctx, err = k.withViewer(ctx); err != nil {
+				return err
+			}
 		}
 		res, err := exec.Select(ctx, k.h.readerOf(st.plan), st.plan, &k.env, &k.opts, &k.out)
 		tooLong := errors.Is(err, errTooLong)

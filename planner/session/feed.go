@@ -22,8 +22,14 @@ func (k *call) changeFeed(ctx context.Context, p *planner.FeedPlan) (res exec.Re
 	if k.h.o.Feeds == nil {
 		return res, cql.Invalidf("This node has no change feeds")
 	}
-	if user := k.c.c.User(); user != "" && !k.h.o.Access.Superuser(ctx, user) {
-		return res, cql.Unauthorizedf("Only superusers can create, alter or drop a change feed")
+	if user := k.c.c.User(); user != "" {
+		superuser, err := k.h.o.Access.Superuser(ctx, user)
+		if err != nil {
+			return res, err
+		}
+		if !superuser {
+			return res, cql.Unauthorizedf("Only superusers can create, alter or drop a change feed")
+		}
 	}
 	res.Warnings, err = k.h.o.Feeds.ChangeFeed(ctx, &p.Def)
 	return res, err

@@ -32,8 +32,11 @@ func (k *call) setGuard() {
 	}
 }
 
-// Exempt implements guardrail.Client.
-func (k *call) Exempt() bool { return k.h.o.Access.Superuser(k.r.Context(), k.c.user) }
+// Exempt implements guardrail.Client. The guardrails hold for a role that cannot be read.
+func (k *call) Exempt() bool {
+	superuser, _ := k.h.o.Access.Superuser(k.r.Context(), k.c.user)
+	return superuser
+}
 
 // sendViolations adds the warnings of the guardrails to the answer and the trace.
 func (k *call) sendViolations() {

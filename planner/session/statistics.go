@@ -73,6 +73,7 @@ func (k *call) timeAfterSync(e *statements.Entry, t statements.Timing) {
 }
 
 // withViewer returns the context for a read of system_views.statements.
-func (k *call) withViewer(ctx context.Context) context.Context {
-	return statements.WithViewer(ctx, k.h.o.Access.Viewer(ctx, k.c.user))
+func (k *call) withViewer(ctx context.Context) (context.Context, error) {
+	viewer, err := k.h.o.Access.Viewer(ctx, k.c.user)
+	return statements.WithViewer(ctx, viewer), err
 }

@@ -62,9 +62,9 @@ type Options struct {
 	Connect func(ctx context.Context, from netip.AddrPort) (net.Conn, error)
 	// Superuser reports whether a role is a superuser that may connect from the given address. It is nil if the node does not require
 	// logins.
-	Superuser func(ctx context.Context, role string, from netip.Addr) bool
+	Superuser func(ctx context.Context, role string, from netip.Addr) (bool, error)
 	// Viewer says what a role may see of the activity. It is nil if Superuser is.
-	Viewer    func(ctx context.Context, role string, from netip.Addr) statements.Viewer
+	Viewer    func(ctx context.Context, role string, from netip.Addr) (statements.Viewer, error)
 	SlowReads func() []session.SlowRead
 	// Migration returns this node's progress in a live migration.
 	Migration func() operations.MigrationProgress

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/statements"
 )
 
-// viewer says whose statements the caller may see. With an error, that is nobody's. Values need a session even without logins.
+// viewer says whose statements the caller may see. With an error, that is at most its own. Values need a session even without logins.
 func (k *call) viewer(ctx context.Context) (statements.Viewer, error) {
 	l, err := k.session()
 	if k.opts.Viewer == nil {
@@ -17,7 +17,7 @@ func (k *call) viewer(ctx context.Context) (statements.Viewer, error) {
 	if err != nil {
 		return statements.Viewer{}, err
 	}
-	return k.opts.Viewer(ctx, l.role, l.from), nil
+	return k.opts.Viewer(ctx, l.role, l.from)
 }
 
 // past returns the history for the plots. Like the vitals it needs no login, except for the events that are not about health.

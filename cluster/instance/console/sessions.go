@@ -190,11 +190,15 @@ func (k *call) login(ctx context.Context, a credentials) (loggedIn, error) {
 		_, err := s.Lookup(ctx, "SELECT key FROM system.local")
 		return err
 	})
+	superuser := false
+	if err == nil {
+		superuser, err = k.isSuperuser(ctx, l)
+	}
 	if err != nil {
 		l.end()
 		return loggedIn{}, err
 	}
-	return loggedIn{k.sessions.add(l), k.isSuperuser(ctx, l)}, nil
+	return loggedIn{k.sessions.add(l), superuser}, nil
 }
 
 func (k *call) reach() error {
@@ -226,15 +230,22 @@ func (k *call) inSession(ctx context.Context, f func(*remote.Session) error) err
 	return l.use(ctx, k.account, f)
 }
 
-func (k *call) isSuperuser(ctx context.Context, l *login) bool {
-	return k.opts.Superuser == nil || k.opts.Superuser(ctx, l.role, l.from)
+func (k *call) isSuperuser(ctx context.Context, l *login) (bool, error) {
+	if k.opts.Superuser == nil {
+		return true, nil
+	}
+	return k.opts.Superuser(ctx, l.role, l.from)
 }
 
 // needSuperuser returns an error unless the caller's session belongs to a superuser. It guards the call "checkup". It also guards the
 // calls that bypass permissions and masks to show keys and values of all tables.
 func (k *call) needSuperuser(ctx context.Context) error {
 	l, err := k.session()
-	if err == nil && !k.isSuperuser(ctx, l) {
+	if err != nil {
+		return err
+	}
+	superuser, err := k.isSuperuser(ctx, l)
+	if err == nil && !superuser {
 		return &refusal{http.StatusOK, operations.KindRefused, "only a superuser sees the checklist, and the keys and statements of others"}
 	}
 	return err
