@@ -321,8 +321,8 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/tokenscmd":     "cmd/helenus/internal/cli cql/token",
 	"cmd/helenus/internal/volume": "cluster/instance/config cluster/migration/foreign cluster/node storage/logfolder " +
 		"storage/manifest storage/smallfile storage/vfs",
-	"cmd/helenus/loader": "cluster/node cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row " +
-		"storage/sstable storage/vfs",
+	"cmd/helenus/loader": "cluster/node cmd/helenus/internal/bulk/tableio cql cql/client cql/client/remote cql/schema cql/types " +
+		"cql/wire storage/merge storage/request storage/row storage/sstable storage/vfs",
 	"cmd/helenus/nodetool": "cluster/admin cluster/operations cql cql/audit cql/certs cql/guardrail cql/types internal/progressbar " +
 		"internal/textfile",
 

@@ -33,7 +33,7 @@ var transactional = regexp.MustCompile(`(?m)^\s*AND transactional_mode = '(full|
 // checkTimestamps returns an error if the cluster's table would replace the timestamps of the loaded writes with its own. No flag overrides
 // that, because turning the mode off is always better. The table's name must be quoted.
 func checkTimestamps(s *session, table string) error {
-	res, err := s.conn.Query("DESCRIBE TABLE " + table)
+	res, err := s.run("DESCRIBE TABLE "+table, nil, row.NoTimestamp, true)
 	if e, ok := errors.AsType[*cql.Error](err); ok && (e.Code == cql.CodeSyntax || e.Code == cql.CodeInvalid) {
 		return nil // a server without DESCRIBE, such as Cassandra 3, has no transactions either
 	}
@@ -47,9 +47,8 @@ func checkTimestamps(s *session, table string) error {
 // checkDrops returns an error if the cluster's table would hide the values of a column, because that was dropped and added again since the
 // SSTables were saved.
 func checkDrops(s *session, readers []*sstable.Reader, o *Options) error {
-	local := session{conn: s.conn, level: cql.One, prepared: s.prepared}
-	res, err := local.execute("SELECT column_name, dropped_time FROM system_schema.dropped_columns WHERE keyspace_name = ? AND table_name = ?",
-		[][]byte{[]byte(o.Keyspace), []byte(o.Table)}, row.NoTimestamp)
+	res, err := s.run("SELECT column_name, dropped_time FROM system_schema.dropped_columns WHERE keyspace_name = ? AND table_name = ?",
+		[][]byte{[]byte(o.Keyspace), []byte(o.Table)}, row.NoTimestamp, true)
 	for _, r := range res.Rows {
 		if len(r) == 2 && len(r[1]) == 8 && sstable.HiddenByDrop(readers, string(r[0]), int64(binary.BigEndian.Uint64(r[1]))*1000+999) {
 			return fmt.Errorf("the column %s was dropped after these SSTables were written, which would hide its loaded values. To get them, load "+

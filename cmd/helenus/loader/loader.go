@@ -79,7 +79,8 @@ func (in *input) load(ctx context.Context, o Options) (Counts, error) {
 			return Counts{}, err
 		}
 		defer s.Close()
-		sessions[i], s.level, s.caution = s, o.Consistency, in.caution
+		s.caution = in.caution
+		sessions[i] = s
 	}
 	to, err := matchTable(sessions[0], t, &o)
 	if err == nil {
@@ -120,6 +121,7 @@ func (in *input) load(ctx context.Context, o Options) (Counts, error) {
 	g, ctx := errgroup.WithContext(ctx)
 	f := &feeder{target: to, options: &o, jobs: make(chan []step, len(sessions)), limit: throttle.Average(int64(o.Rate), time.Now()), told: time.Now()}
 	for _, s := range sessions {
+		s.Level = o.Consistency // the schema was read at ONE
 		g.Go(func() error { return s.work(f.jobs) })
 	}
 	g.Go(func() error {

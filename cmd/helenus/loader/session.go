@@ -1,68 +1,45 @@
 package loader
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"net"
 	"time"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/client/remote"
 	"github.com/helenusdb/helenus/cql/wire"
-	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// session is a connection with its prepared statements. It moves to the next node when a request fails.
+// session runs the steps of write jobs on one connection, until ctx ends.
 type session struct {
-	// dial connects to the next node that accepts clients, and also returns the function that closes the connection.
-	dial     func() (*client.Conn, func(), error)
-	conn     *client.Conn
-	close    func()
-	level    cql.Consistency
-	prepared map[string][]byte
-	caution  *caution // may be nil
+	tableio.Link
+	ctx     context.Context
+	caution *caution // may be nil
 }
 
 // step is one action of a write job, such as executing a statement. It holds its own copies of the values.
 type step func(*session) error
 
-const (
-	maxPrepared = 1000
-	maxTries    = 8
-)
+const maxTries = 8
 
-// openSession connects to one of the nodes, beginning with the one at the position "next". Its connections end with ctx.
-func openSession(ctx context.Context, nodes []string, next int, o client.Options) (*session, error) {
-	s := &session{level: cql.One, close: func() {}}
-	s.dial = func() (c *client.Conn, _ func(), err error) {
-		for range nodes {
-			c, err = client.Dial(ctx, nodes[next%len(nodes)], o)
-			if next++; err == nil {
-				stop := context.AfterFunc(ctx, c.Close)
-				return c, func() { stop(); c.Close() }, nil
-			} else if !client.Transient(err) {
-				break
-			}
+// openSession connects to one of the nodes, beginning with the one at the position "first". The session's level is ONE.
+func openSession(ctx context.Context, nodes []string, first int, o client.Options) (*session, error) {
+	s := &session{ctx: ctx, Link: tableio.Link{Turn: first, Level: cql.One, Attempts: maxTries}}
+	for _, address := range nodes {
+		host, port, err := net.SplitHostPort(address)
+		if err != nil {
+			return nil, err
 		}
-		return nil, nil, err
+		s.Targets = append(s.Targets, remote.Target{Host: host, Port: port, Client: o, RequestTimeout: cmp.Or(o.Timeout, time.Minute)})
 	}
-	return s, s.move()
+	return s, s.Open(ctx)
 }
-
-// move replaces the connection. After an error, the session keeps the old one.
-func (s *session) move() error {
-	c, end, err := s.dial()
-	if err == nil {
-		s.close()
-		s.conn, s.close = c, end
-	}
-	s.prepared = map[string][]byte{}
-	return err
-}
-
-// Close closes the current connection.
-func (s *session) Close() { s.close() }
 
 func (s *session) work(jobs <-chan []step) error {
 	for job := range jobs {
@@ -75,43 +52,16 @@ func (s *session) work(jobs <-chan []step) error {
 	return nil
 }
 
-// run executes a statement, and retries it on the next node while nodes are busy or sick. After a timeout, run retries only an idempotent statement.
+// run executes a statement as Link.Execute does. With row.NoTimestamp, the server chooses the timestamp.
 func (s *session) run(text string, values [][]byte, timestamp int64, idempotent bool) (client.Result, error) {
-	pause := backoff.Pause{First: 100 * time.Millisecond, Most: time.Minute}
-	for try := 0; ; try++ {
-		res, err := s.execute(text, values, timestamp)
-		if err == nil {
-			return res, nil
-		}
-		again := try < maxTries-1 && (client.NotApplied(err) || idempotent && client.Transient(err))
-		// If no node takes a new connection, the old one is of use only if it has brought an answer.
-		if _, answered := errors.AsType[*cql.Error](err); !again || s.move() != nil && !answered {
-			return res, fmt.Errorf("%s: %w", text, err)
-		}
-		time.Sleep(pause.Next())
-	}
-}
-
-func (s *session) execute(text string, values [][]byte, timestamp int64) (client.Result, error) {
-	if s.prepared[text] == nil {
-		res, err := s.conn.Do(wire.OpPrepare, wire.AppendLongString(nil, text))
-		if err != nil {
-			return res, err
-		}
-		if len(s.prepared) == maxPrepared {
-			clear(s.prepared)
-		}
-		s.prepared[text] = res.Prepared
-	}
-	body := wire.AppendShort(wire.AppendShortBytes(nil, s.prepared[text]), uint16(s.level))
-	flags := len(body)
-	body = wire.AppendShort(append(body, byte(wire.FlagValues)), uint16(len(values)))
-	for _, v := range values {
-		body = wire.AppendBytes(body, v)
-	}
+	params := wire.QueryParams{Values: sliceutil.Map(values, func(v []byte) wire.Value { return wire.Value{Bytes: v} })}
 	if timestamp != row.NoTimestamp {
-		body[flags] |= byte(wire.FlagTimestamp)
-		body = wire.AppendLong(body, timestamp)
+		params.Flags = wire.FlagTimestamp // also sends the timestamp 0
+		params.Timestamp = timestamp
 	}
-	return s.conn.Do(wire.OpExecute, body)
+	res, err := s.ExecuteWith(s.ctx, text, params, idempotent)
+	if err != nil {
+		return res, fmt.Errorf("%s: %w", text, err)
+	}
+	return res, nil
 }

@@ -28,9 +28,8 @@ var plainType = strings.NewReplacer("frozen<", "", ">", "", " ", "", `"`, "")
 // matchTable reads the cluster's table, and checks that it can take the rows.
 func matchTable(s *session, t *schema.Table, o *Options) (*target, error) {
 	to := &target{table: t, name: cql.QuoteIdent(o.Keyspace) + "." + cql.QuoteIdent(o.Table), names: map[schema.ColumnID]string{}}
-	local := session{conn: s.conn, level: cql.One, prepared: s.prepared}
-	res, err := local.execute("SELECT column_name, kind, position, type FROM system_schema.columns WHERE keyspace_name = ? AND table_name = ?",
-		[][]byte{[]byte(o.Keyspace), []byte(o.Table)}, row.NoTimestamp)
+	res, err := s.run("SELECT column_name, kind, position, type FROM system_schema.columns WHERE keyspace_name = ? AND table_name = ?",
+		[][]byte{[]byte(o.Keyspace), []byte(o.Table)}, row.NoTimestamp, true)
 	if err != nil {
 		return nil, err
 	}

@@ -1,5 +1,5 @@
-// Package tableio reads and writes many rows on any CQL server, with retries and in bounded memory. COPY, helenus load and helenus unload
-// share it. A Reader or Writer has one connection, and is not safe for concurrent use.
+// Package tableio reads and writes many rows on any CQL server, with retries and in bounded memory. COPY, the commands for many rows and
+// helenus sstable load share it. A Reader or Writer has one connection, and is not safe for concurrent use.
 package tableio
 
 import (
@@ -37,6 +37,17 @@ func (l *Link) connect(ctx context.Context) (err error) {
 	l.conn, err = l.Targets[l.Turn%len(l.Targets)].Dial(ctx)
 	if l.Turn++; err == nil {
 		l.unwatch, l.prepared = context.AfterFunc(ctx, l.conn.Close), map[string]*wire.Prepared{}
+	}
+	return err
+}
+
+// Open connects at once, and tries each target at most once. It is for callers that must not wait for a cluster that is not there.
+func (l *Link) Open(ctx context.Context) (err error) {
+	for range l.Targets {
+		err = l.connect(ctx)
+		if err == nil || !client.Transient(err) {
+			break
+		}
 	}
 	return err
 }
@@ -91,13 +102,24 @@ func (l *Link) prepareOnce(ctx context.Context, text string) error {
 }
 
 // Execute runs one statement and waits for its result. Unless the statement is idempotent, it is repeated only if it has had no effect.
-func (l *Link) Execute(ctx context.Context, text string, values []wire.Value, idempotent bool) (res client.Result, err error) {
+func (l *Link) Execute(ctx context.Context, text string, values []wire.Value, idempotent bool) (client.Result, error) {
+	return l.ExecuteWith(ctx, text, wire.QueryParams{Values: values}, idempotent)
+}
+
+// maxPrepared bounds the statements that a connection remembers, because their texts can depend on the data.
+const maxPrepared = 1000
+
+// ExecuteWith is Execute with further parameters. The level is always that of the Link. The result is whole unless they set a page size.
+func (l *Link) ExecuteWith(ctx context.Context, text string, params wire.QueryParams, idempotent bool) (res client.Result, err error) {
+	if len(l.prepared) >= maxPrepared {
+		clear(l.prepared)
+	}
 	sent := false
 	passing := func(err error) bool { return client.NotApplied(err) || client.Transient(err) && (idempotent || !sent) }
 	_, err = l.retry(ctx, passing, func() error {
 		err := l.prepareOnce(ctx, text)
 		if sent = err == nil; sent {
-			res, err = l.conn.Do(wire.OpExecute, l.appendExecute(nil, l.prepared[text], values, 0))
+			res, err = l.conn.Do(wire.OpExecute, l.appendExecute(nil, l.prepared[text], params))
 		}
 		return err
 	})
@@ -115,7 +137,7 @@ func (l *Link) ReadAll(ctx context.Context, query string, values [][]wire.Value)
 			return err
 		}
 		requests := sliceutil.Map(values, func(v []wire.Value) client.Request {
-			return client.Request{Op: wire.OpExecute, Body: l.appendExecute(nil, l.prepared[query], v, 0)}
+			return client.Request{Op: wire.OpExecute, Body: l.appendExecute(nil, l.prepared[query], wire.QueryParams{Values: v})}
 		})
 		var refused error
 		lost := l.conn.AskAll(requests, func(i int, res client.Result, refusal error) { results[i], refused = res, cmp.Or(refused, refusal) })
@@ -124,10 +146,10 @@ func (l *Link) ReadAll(ctx context.Context, query string, values [][]wire.Value)
 	return results, err
 }
 
-// appendExecute appends the body of an EXECUTE. With the timestamp 0, the server chooses one.
-func (l *Link) appendExecute(dst []byte, p *wire.Prepared, values []wire.Value, timestamp int64) []byte {
-	e := wire.Execute{ID: p.ID, ResultMetadataID: p.ResultMetadataID[:]}
-	e.Consistency, e.Timestamp, e.Values = l.Level, timestamp, values
+// appendExecute appends the body of an EXECUTE at the level of the Link.
+func (l *Link) appendExecute(dst []byte, p *wire.Prepared, params wire.QueryParams) []byte {
+	params.Consistency = l.Level
+	e := wire.Execute{ID: p.ID, ResultMetadataID: p.ResultMetadataID[:], QueryParams: params}
 	return e.Append(dst, l.conn.Version())
 }
 

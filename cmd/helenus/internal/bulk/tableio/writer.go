@@ -196,7 +196,7 @@ func (w *Writer) send(batches [][]Write, r round) (again [][]Write) {
 func (w *Writer) request(rows []Write, timestamp int64) client.Request {
 	b, from, prepared := &w.batch, len(w.bodies), w.prepared[rows[0].Text]
 	if len(rows) == 1 {
-		w.bodies = w.appendExecute(w.bodies, prepared, rows[0].Values, timestamp)
+		w.bodies = w.appendExecute(w.bodies, prepared, wire.QueryParams{Values: rows[0].Values, Timestamp: timestamp})
 		return client.Request{Op: wire.OpExecute, Body: w.bodies[from:]}
 	}
 	b.Type, b.Items, b.Consistency, b.Timestamp = wire.BatchUnlogged, b.Items[:0], w.Level, timestamp
