@@ -76,7 +76,7 @@ func EngineHooks(opts HooksOptions) storage.Hooks {
 				return nil
 			}
 			options := opts.Store.SnapshotOptions(cmp.Or(ttl, rebuiltKept))
-			tag := fmt.Sprintf("rebuilt-%d-%s", e.Snapshots().Stamp(options.Now), view.Name)
+			tag := e.Snapshots().AutomaticTag("rebuilt", view, options.Now)
 			return e.Snapshots().TakeFiles(context.Background(), tag, options, view, old)
 		}
 		h.SaveDropped = func(name, dir string, sstables []sstable.Descriptor) error {
