@@ -4,4 +4,6 @@ package main
 var emptiedBugs = []bug{
 	{"emptied: a run of update writes after a TRUNCATE", "cmd/helenus/internal/bulk/replay.go", "server.Targets = r.watch.Guard(server.Targets)", "",
 		bulkTests, "TestTruncatedTableComesBackWhole"},
+	{"emptied: delete misses a write that was on its way", "cmd/helenus/internal/bulk/edit.go", "changes.lookAgainAfter = r.Margin", "",
+		bulkTests, "TestLateWriteLeavesNoHalfRow"},
 }

@@ -31,7 +31,11 @@ func (j *loadJob) applyChunk(ctx context.Context, c *chunk) (err error) {
 	} else if err != nil {
 		return err
 	}
-	err = j.makeChanges(ctx, c, changes)
+	if c.first == nil {
+		err = j.makeChanges(ctx, c, changes)
+	} else {
+		c.first.copyProblems(c)
+	}
 	if err == nil && !r.reverts {
 		err = j.putBack(ctx, c, changes)
 	}

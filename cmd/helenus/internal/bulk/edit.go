@@ -26,6 +26,7 @@ type Edit struct {
 	Set   []clause.Assignment
 	Where clause.Filter
 	// Margin is the time between the timestamp of the changes and the first read. It covers slow clocks, and writes that are on their way.
+	// A deleted row is read again after the same time.
 	Margin time.Duration
 	// Conditional makes each change depend on the old values, in place of a timestamp.
 	Conditional bool
@@ -84,6 +85,10 @@ func (e *Edit) Run(ctx context.Context) (Counts, error) {
 	}
 	changes.finish = p.finish
 	l := changes.loadOf(p.path, p.rejects())
+	if r.Set == nil && !r.Conditional && r.Margin > 0 {
+		changes.lookAgainAfter = r.Margin
+		l.Memory /= 2 // each of the two passes takes that much
+	}
 	// All lines of a plan have one table and one timestamp, so the first one stands for all.
 	if _, err := changes.check(ctx, l, p.path, 1, io.Discard); err != nil {
 		return Counts{}, err

@@ -75,6 +75,8 @@ type chunk struct {
 	// written is closed when each row is stored or has a Problem. It stays open if the job fails.
 	written chan struct{}
 	turn    turn
+	// first is nil unless an earlier pass has made the chunk's changes.
+	first *firstPass
 }
 
 // loading is a running Load. One goroutine reads chunks, the jobs write them, and one more goroutine settles them in their order.
@@ -82,6 +84,7 @@ type loading struct {
 	*Load
 	table           *table
 	inputs          []input
+	size            int64 // of all inputs, in bytes
 	ledger          *ledger
 	todo, unsettled chan *chunk
 	memory          *semaphore.Weighted
@@ -91,6 +94,12 @@ type loading struct {
 	first *openInput
 	// keys is nil unless this command has created the table. Only the goroutine that reads the files uses it.
 	keys *keyWatch
+	// firstPasses is nil unless another loading makes the changes, and this one only looks at their rows again.
+	firstPasses <-chan firstPass
+}
+
+func newLoading(l *Load) *loading {
+	return &loading{Load: l, todo: make(chan *chunk), unsettled: make(chan *chunk, 4*l.Jobs), memory: semaphore.NewWeighted(int64(l.Memory))}
 }
 
 // Run loads the rows. After an error, an equal Load continues, unless it reads a pipe.
@@ -98,7 +107,7 @@ func (l *Load) Run(ctx context.Context) (Counts, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	jobs, running := errgroup.WithContext(ctx)
-	r := &loading{Load: l, todo: make(chan *chunk), unsettled: make(chan *chunk, 4*l.Jobs), memory: semaphore.NewWeighted(int64(l.Memory))}
+	r := newLoading(l)
 	defer func() {
 		if r.first != nil {
 			r.first.close()
@@ -109,13 +118,12 @@ func (l *Load) Run(ctx context.Context) (Counts, error) {
 	}
 	r.limit = throttle.Average(int64(l.Rate), time.Now())
 	start := r.ledger.state.Place
-	for i := range l.Jobs {
-		jobs.Go(func() error { return r.table.newJob(i).run(running, r.todo) })
+	var unread error
+	if l.replay != nil && l.replay.lookAgainAfter > 0 {
+		r.startTwoPasses(running, jobs, start)
+	} else {
+		unread = r.pass(running, jobs, start, r.enter)
 	}
-	jobs.Go(func() error { return r.settle(running) })
-	unread := r.readAll(running, start)
-	close(r.todo)
-	close(r.unsettled)
 	err := cmp.Or(jobs.Wait(), unread)
 	if remote.Refused(err, cql.CodeWriteTimeout) || remote.Refused(err, cql.CodeOverloaded) {
 		err = fmt.Errorf("%w\nIf the server throttles its clients, --rate limits the rows per second", err)
@@ -131,10 +139,22 @@ func (l *Load) Run(ctx context.Context) (Counts, error) {
 	return r.ledger.close(err)
 }
 
+// pass gives the rows from a place on to new jobs, and returns when it has read them. The written chunks go to "done" in their order.
+func (r *loading) pass(ctx context.Context, jobs *errgroup.Group, start place, done func(*chunk) error) error {
+	for i := range r.Jobs {
+		jobs.Go(func() error { return r.table.newJob(i).run(ctx, r.todo) })
+	}
+	jobs.Go(func() error { return r.settle(ctx, done) })
+	defer close(r.todo)
+	defer close(r.unsettled)
+	return r.readAll(ctx, start)
+}
+
 func (r *loading) plan(ctx context.Context) (err error) {
 	if r.inputs, err = r.findInputs(); err != nil {
 		return err
 	}
+	r.size = sliceutil.Sum(r.inputs, func(in input) int64 { return in.Size })
 	session, err := r.open(ctx)
 	if err != nil {
 		return err
@@ -187,7 +207,7 @@ func (r *loading) readAll(ctx context.Context, at place) (err error) {
 			return fmt.Errorf("%s: %w", in.Path, err)
 		}
 		for _, doubt := range in.Doubts {
-			r.printf("Warning: %s: %s", in.Path, doubt)
+			r.warnOnce(in.Path + ": " + doubt)
 		}
 		before += in.Size
 	}
@@ -240,9 +260,17 @@ func (r *loading) nextRow(in *openInput) (rowfile.Record, error) {
 	return rec, err
 }
 
+// awaitTurn waits until the rate allows a chunk. In a second pass, the first one has set the pace.
+func (r *loading) awaitTurn(ctx context.Context, c *chunk) error {
+	if r.firstPasses != nil {
+		return r.awaitFirstPass(ctx, c)
+	}
+	return r.limit.Wait(ctx, int64(len(c.records)))
+}
+
 // send waits until the rate, the memory and a job allow a chunk.
 func (r *loading) send(ctx context.Context, c *chunk) error {
-	if err := cmp.Or(r.limit.Wait(ctx, int64(len(c.records))), r.memory.Acquire(ctx, c.memory)); err != nil {
+	if err := cmp.Or(r.awaitTurn(ctx, c), r.memory.Acquire(ctx, c.memory)); err != nil {
 		return err
 	}
 	c.timestamp, c.turn = r.clock.Reserve(len(c.records)+r.table.row.insert.SpareTimestamps()), r.table.order.nextTurn()
@@ -256,23 +284,30 @@ func (r *loading) send(ctx context.Context, c *chunk) error {
 	return nil
 }
 
-// settle enters the chunks into the ledger in the order of the files. So all rows before the recorded place are stored or rejected.
-func (r *loading) settle(ctx context.Context) error {
-	total := sliceutil.Sum(r.inputs, func(in input) int64 { return in.Size })
+// settle passes the written chunks to "done" in the order of the files. So all rows before a recorded place are stored or rejected.
+func (r *loading) settle(ctx context.Context, done func(*chunk) error) error {
 	for c := range r.unsettled {
 		if !awaitClosed(ctx, c.written) {
 			return ctx.Err()
 		}
-		if err := r.ledger.add(c); err != nil {
+		if err := done(c); err != nil {
 			return err
 		}
 		c.records = nil
 		r.memory.Release(c.memory)
-		if r.replay == nil {
-			r.Bar.Set(c.position, total)
-		} else { // the bar counts the ranges of a scan
-			r.Bar.Set(c.position*tokenRanges/max(total, 1), tokenRanges)
-		}
+	}
+	return nil
+}
+
+// enter records a chunk in the ledger and in the progress bar.
+func (r *loading) enter(c *chunk) error {
+	if err := r.ledger.add(c); err != nil {
+		return err
+	}
+	if r.replay == nil {
+		r.Bar.Set(c.position, r.size)
+	} else { // the bar counts the ranges of a scan
+		r.Bar.Set(c.position*tokenRanges/max(r.size, 1), tokenRanges)
 	}
 	return nil
 }

@@ -376,3 +376,36 @@ func TestRevertAfterApplicationDeletesAgain(t *testing.T) {
 		b.shows("SELECT JSON p FROM k.t WHERE p IN (0, 1)", `{"p": 1}`)
 	})
 }
+
+// TestLateWriteLeavesNoHalfRow lets an application read a row just before its deletion, and update it within the margin after that.
+func TestLateWriteLeavesNoHalfRow(t *testing.T) {
+	for _, delay := range []time.Duration{10 * time.Millisecond, 2900 * time.Millisecond} {
+		for _, interrupted := range []bool{false, true} {
+			t.Run(fmt.Sprint(delay, " interrupted ", interrupted), func(t *testing.T) {
+				harness.Bubble(t, func(t *testing.T) {
+					b := newFilledBed(t, 1)
+					e := b.edit("t", "f", "", "p >= 0")
+					e.Rate = 10
+					var application sync.WaitGroup
+					application.Go(func() {
+						for len(b.run("SELECT p FROM k.t WHERE p = 6").Rows) > 0 {
+							time.Sleep(10 * time.Millisecond)
+						}
+						time.Sleep(delay)
+						b.run("UPDATE k.t SET a = 'paid' WHERE p = 6")
+					})
+					if interrupted {
+						b.interrupt(e, 8*time.Second)
+					}
+					counts, err := e.Run(harness.Context(t))
+					b.must(err)
+					application.Wait()
+					b.shows("SELECT JSON * FROM k.t", `{"p": 6, "a": "paid", "l": [1]}`)
+					if want := (Counts{emptiedRows - 1, 1}); counts != want || strings.Contains(b.read("f"), `"p":6,`) {
+						t.Errorf("%+v, want %+v and a change file without the row:\n%s", counts, want, b.read("f"))
+					}
+				})
+			})
+		}
+	}
+}

@@ -18,6 +18,8 @@ type replay struct {
 	watch  *tablewatch.Watch
 	// reverts says that the changes are taken back. revives is Revert.Revive.
 	reverts, revives bool
+	// lookAgainAfter, unless 0, is how long after a deletion a second pass looks for a write that has outlived it.
+	lookAgainAfter time.Duration
 	// finish, unless nil, is called when all changes are made, while the load can still be continued.
 	finish  func() error
 	applied appliedLines
