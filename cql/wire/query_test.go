@@ -2,6 +2,7 @@ package wire
 
 import (
 	"encoding/hex"
+	"errors"
 	"math"
 	"strings"
 	"testing"
@@ -186,6 +187,27 @@ func TestStartupOptions(t *testing.T) {
 	if err != nil || s.Compression != LZ4 || !s.ThrowOnOverload || s.Options["CLIENT_ID"] != "x" ||
 		s.Options["CQL_VERSION"] != "3.0.0" {
 		t.Errorf("%+v %v", s, err)
+	}
+}
+
+func TestStartupWithTableGuard(t *testing.T) {
+	const id = "000102030405060708090a0b0c0d0e0f"
+	decode := func(guard string) (Startup, error) {
+		return DecodeStartup(startupBody("CQL_VERSION", "3.0.0", OptionTableGuard, guard), cql.V5)
+	}
+	want := cql.TableGuard{Table: [16]byte{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15}, Since: 1798711200407}
+	if s, err := decode(id + ":1798711200407"); err != nil || s.TableGuard == nil || *s.TableGuard != want {
+		t.Errorf("%+v %v", s, err)
+	}
+	for _, malformed := range []string{
+		"", ":", id, id + ":", ":1", id[1:] + ":1", id[2:] + ":1", id + "00:1", "x" + id[1:] + ":1", "00010203-0405-0607-0809-0a0b0c0d0e0f:1",
+		id + ":1.5", id + ": 1", id + ":1:2", id + ":9223372036854775808", strings.Repeat("0", 60_000) + ":1",
+	} {
+		s, err := decode(malformed)
+		refusal, isRefused := errors.AsType[*cql.Error](err)
+		if !isRefused || refusal.Code != cql.CodeProtocol || !strings.Contains(refusal.Message, "table guard") || s.TableGuard != nil {
+			t.Errorf("%.50q gives %v, %v", malformed, s.TableGuard, err)
+		}
 	}
 }
 
