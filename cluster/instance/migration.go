@@ -25,7 +25,7 @@ func addMigration(figures *metrics.Node, p operations.MigrationProgress) {
 	if p.Phase == "" {
 		return
 	}
-	figures.Own(fmt.Sprintf("migration_phase{phase=%q}", p.Phase), "1 for the phase of the live migration.", 1)
+	figures.Own(fmt.Sprintf("migration_phase,phase=%q", p.Phase), "1 for the phase of the live migration.", 1)
 	figures.Own("migration_done_percent", "The finished part of this node's copy or comparison.", int64(100*p.Done))
 	figures.Own("migration_left_seconds", "How long that will still take; 0 if unknown.", p.SecondsLeft)
 	figures.Own("migration_open_keys", "Rows and partitions that may differ from the origin's.", p.OpenKeys)

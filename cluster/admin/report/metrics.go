@@ -92,14 +92,15 @@ func (rep *Reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 
 	writes := rep.opts.Stuck.Writes()
 	m.Own("stuck_writes", "Decided writes that this node cannot carry out. nodetool checkup names their keys and causes.", int64(len(writes)))
-	byLabels := map[string]int64{}
+	byLabels := map[[3]string]int64{}
 	// The labels leave out the partition key and the cause. Both could reveal user data, and metrics can be read without a login.
 	for _, w := range writes {
 		keyspace, table, _ := strings.Cut(w.Table, ".")
-		byLabels[fmt.Sprintf("keyspace=%q,table=%q,kind=%q", keyspace, table, w.Kind)]++
+		byLabels[[3]string{keyspace, table, string(w.Kind)}]++
 	}
-	for _, labels := range slices.Sorted(maps.Keys(byLabels)) {
-		m.Own("table_stuck_writes,"+labels, "Decided writes to a table that this node cannot carry out.", byLabels[labels])
+	for _, labels := range slices.SortedFunc(maps.Keys(byLabels), func(a, b [3]string) int { return slices.Compare(a[:], b[:]) }) {
+		m.Own(fmt.Sprintf("table_stuck_writes,keyspace=%q,table=%q,kind=%q", labels[0], labels[1], labels[2]),
+			"Decided writes to a table that this node cannot carry out.", byLabels[labels])
 	}
 }
 

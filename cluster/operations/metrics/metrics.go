@@ -50,10 +50,10 @@ func (n *Node) Counter(exporter, jmx, help string, value int64) {
 }
 
 // Own adds a metric that Cassandra does not have. The name is given without the prefix "helenus_". The metric is a counter if its name
-// ends in "_total", and a gauge otherwise.
+// ends in "_total", and a gauge otherwise. Labels may follow the name, as in Gauge.
 func (n *Node) Own(name, help string, value int64) {
 	kind := "gauge"
-	if strings.HasSuffix(name, "_total") {
+	if bare, _, _ := strings.Cut(name, ","); strings.HasSuffix(bare, "_total") {
 		kind = "counter"
 	}
 	n.figures = append(n.figures, figure{"helenus_", name, name, kind, help, value})
