@@ -73,6 +73,8 @@ docs: build ## write the generated pages, tables and charts of the manual
 	$(BIN) settings > docs/configuration.md
 	$(GO) test ./storage/smallfile -run RecoveryPage -count=1 -rewrite
 	$(GO) test ./internal/noeffect -run Page -count=1 -rewrite
+	$(GO) test ./planner/internal/java -run LibraryPage -count=1 -rewrite
+	$(GO) test ./cmd/helenus/nodetool ./cluster/operations/metrics -run ReferencePage -count=1 -rewrite
 	cd integration && $(GO) run ./bench/chart
 
 ci: ## run what CI runs: two tiers of tests, and all linters

@@ -102,8 +102,9 @@ func excuses(t *testing.T) (out []*regexp.Regexp) {
 	check(t, err)
 	_, table, _ := strings.Cut(string(page), "| Series | Why |")
 	table, _, _ = strings.Cut(table, "\n\n")
+	wildcards := strings.NewReplacer(`\.\*`, `[^"]*`, `\*`, `\w*`)
 	for _, m := range regexp.MustCompile("`(.+?)`").FindAllStringSubmatch(table, -1) {
-		out = append(out, regexp.MustCompile(`\b`+strings.ReplaceAll(regexp.QuoteMeta(m[1]), `\*`, `\w*`)))
+		out = append(out, regexp.MustCompile(`\b`+wildcards.Replace(regexp.QuoteMeta(m[1]))))
 	}
 	return out
 }

@@ -8,7 +8,6 @@ import (
 	"go/types"
 	"os"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -237,26 +236,33 @@ func TestFindFlag(t *testing.T) {
 	}
 }
 
-var rewrite = flag.Bool("rewrite", false, "write the table of the manual")
+var rewrite = flag.Bool("rewrite", false, "write docs/without-effect.md")
 
-// TestPage compares the table in the manual with the list.
+const pageHead = `# Options and flags without effect
+
+<!-- make docs writes this page from the program. -->
+
+Helenus accepts these, so that schemas and scripts keep working. It warns of them at once, except for ` + "`memtable` and the flags of `nc`" + `.
+The settings have [their own list](configuration.md#settings-without-effect).
+
+| Option or flag | Why it has no effect |
+|---|---|
+`
+
+// TestPage compares the page of the manual with the list.
 func TestPage(t *testing.T) {
-	const page, head = "../../docs/compatibility.md", "| Option or flag | Why it has no effect |\n|---|---|\n"
-	var table strings.Builder
-	table.WriteString(head)
+	const page = "../../docs/without-effect.md"
+	var want strings.Builder
+	want.WriteString(pageHead)
 	for _, x := range All {
-		fmt.Fprintf(&table, "| %s | %s |\n", strings.TrimSpace("`"+x.Name+"` "+x.When), x.Why)
+		fmt.Fprintf(&want, "| %s | %s |\n", strings.TrimSpace("`"+x.Name+"` "+x.When), x.Why)
 	}
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	old := regexp.MustCompile(regexp.QuoteMeta(head) + `(\|.*\n)*`).Find(text)
-	if *rewrite && old != nil {
-		if err := os.WriteFile(page, []byte(strings.Replace(string(text), string(old), table.String(), 1)), 0o644); err != nil {
+	if *rewrite {
+		if err := os.WriteFile(page, []byte(want.String()), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	} else if string(old) != table.String() {
-		t.Errorf("%s is out of date: run make docs", page)
+	}
+	if got, err := os.ReadFile(page); err != nil || string(got) != want.String() {
+		t.Error("docs/without-effect.md is out of date: run make docs", err)
 	}
 }

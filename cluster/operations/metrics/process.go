@@ -26,14 +26,14 @@ func (w *writer) process() {
 	put("go_memstats_heap_alloc_bytes", "gauge", "Bytes of objects on the heap.", float64(s[1].Value.Uint64()))
 	put("go_gc_gomemlimit_bytes", "gauge", "Memory limit of the runtime.", float64(s[2].Value.Uint64()))
 	put("go_gc_cycles_total_gc_cycles_total", "counter", "Garbage collections.", float64(s[3].Value.Uint64()))
-	put("go_cpu_classes_gc_total_cpu_seconds_total", "counter", "Processor time of garbage collections.", s[4].Value.Float64())
+	put("go_cpu_classes_gc_total_cpu_seconds_total", "counter", "CPU time of garbage collections.", s[4].Value.Float64())
 
 	files, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
 		return
 	}
 	stat := numbersAfter("/proc/self/stat", ")")
-	put(w.pick("cassandra_process_cpu_seconds_total", "process_cpu_seconds_total"), "counter", "Processor time.", (stat(11)+stat(12))/ticksPerSecond)
+	put(w.pick("cassandra_process_cpu_seconds_total", "process_cpu_seconds_total"), "counter", "CPU time.", (stat(11)+stat(12))/ticksPerSecond)
 	put("process_resident_memory_bytes", "gauge", "Resident memory.", stat(21)*float64(os.Getpagesize()))
 	put(w.pick("cassandra_process_open_file_descriptors", "process_open_fds"), "gauge", "Open files and sockets.", float64(len(files)))
 	put(w.pick("cassandra_process_maximum_file_descriptors", "process_max_fds"), "gauge", "Limit of open files and sockets.",

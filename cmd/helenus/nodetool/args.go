@@ -1,6 +1,7 @@
 package nodetool
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,6 +22,14 @@ type option struct {
 // idle returns the entry in the list of package noeffect for this option of the given verb, or nil. Such an option needs no help text.
 func (o *option) idle(verb string) *noeffect.Item {
 	return noeffect.Find("nodetool " + verb + " " + o.names[0])
+}
+
+// describe returns the help text for this option of the given verb.
+func (o *option) describe(verb string) string {
+	if idle := o.idle(verb); idle != nil {
+		return "It " + idle.Help()
+	}
+	return cmp.Or(o.help, "Not supported: "+o.absent)
 }
 
 // call returns the option's usage text.

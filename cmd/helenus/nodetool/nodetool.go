@@ -8,7 +8,6 @@
 package nodetool
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -296,10 +295,7 @@ func help(names []string, out io.Writer) error {
 	}
 	fmt.Fprint(out, "\n\nOPTIONS\n")
 	for _, o := range append(options, globals...) {
-		if idle := o.idle(names[0]); idle != nil {
-			o.help = "It " + idle.Help()
-		}
-		fmt.Fprintf(out, "        %s\n            %s\n", strings.Join(o.names, ", "), cmp.Or(o.help, "Not supported: "+o.absent))
+		fmt.Fprintf(out, "        %s\n            %s\n", strings.Join(o.names, ", "), o.describe(names[0]))
 	}
 	return nil
 }

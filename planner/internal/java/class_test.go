@@ -9,11 +9,11 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the list of classes in docs/functions.md")
+var rewrite = flag.Bool("rewrite", false, "write the list of classes in docs/java-library.md")
 
 // TestLibraryPage keeps the list of classes and members in the manual equal to the library.
 func TestLibraryPage(t *testing.T) {
-	const page, head = "../../../docs/functions.md", "| Class | Members |\n|---|---|\n"
+	const page, head = "../../../docs/java-library.md", "| Class | Members |\n|---|---|\n"
 	loadLibrary()
 	var rows, exceptions []string
 	alike := map[string][]string{} // classes by their members
@@ -41,6 +41,6 @@ func TestLibraryPage(t *testing.T) {
 		}
 	}
 	if string(must(os.ReadFile(page))) != want {
-		t.Error("docs/functions.md is out of date: go test ./planner/internal/java -run LibraryPage -rewrite")
+		t.Error("docs/java-library.md is out of date: run make docs")
 	}
 }
