@@ -244,7 +244,7 @@ var allowedImports = map[string]string{
 		"cmd/helenus/internal/testservercmd cmd/helenus/internal/tokenscmd cql storage/format",
 	"cmd/helenus/backup": "cluster/admin cluster/migration/foreign cluster/operations cluster/operations/system cluster/ring " +
 		"cmd/helenus/backup/objectstore cmd/helenus/nodetool cql cql/auth cql/schema cql/token cql/types internal/progressbar " +
-		"storage/crypt storage/folder storage/merge storage/row storage/sstable storage/vfs",
+		"storage/compaction storage/crypt storage/folder storage/merge storage/row storage/sstable storage/vfs",
 	"cmd/helenus/backup/objectstore": "cmd/helenus/internal/awskeys storage/vfs",
 	"cmd/helenus/fql":                "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/awskeys":   "",

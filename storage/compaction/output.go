@@ -55,9 +55,10 @@ func newOutput(fs vfs.FS, s Store, t *Task, inputs []Live, base sstable.WriterOp
 	o := &output{fs: fs, store: s, task: t, opts: base, level: t.Level}
 	o.opts.Table = inputs[0].Projection.Table()
 	o.opts.Partitioner, o.opts.RepairedAt = inputs[0].Reader.Statistics().Partitioner, inputs[0].RepairedAt
-	o.opts.Encoding = encodingOf(inputs)
+	readers := sliceutil.Map(inputs, func(in Live) *sstable.Reader { return in.Reader })
+	o.opts.Encoding = sstable.EncodingOf(readers)
 	o.opts.Static, o.opts.Regular = columnsOf(o.opts.Table, inputs)
-	o.opts.Uncached = !sstable.WorthCaching(sliceutil.Map(inputs, func(in Live) *sstable.Reader { return in.Reader }))
+	o.opts.Uncached = !sstable.WorthCaching(readers)
 	var keys, size int64
 	// keepsKeys is true if every key of the inputs goes to one output.
 	keepsKeys := len(t.Bounds)+len(t.Sizes)+len(t.Ranges) == 0 && t.half == nil && t.discarded == nil && t.Provide == ProvideNone
@@ -73,7 +74,7 @@ func newOutput(fs vfs.FS, s Store, t *Task, inputs []Live, base sstable.WriterOp
 		exact = fewKeys
 	}
 	if keys > exact && len(inputs) > 1 {
-		keys = sstable.DistinctKeys(sliceutil.Map(inputs, func(in Live) *sstable.Reader { return in.Reader }))
+		keys = sstable.DistinctKeys(readers)
 	}
 	if parts := int64(len(t.Bounds) + 1); t.MaxSize == 0 && parts > 1 {
 		keys = keys/parts + 1
@@ -89,22 +90,6 @@ func newOutput(fs vfs.FS, s Store, t *Task, inputs []Live, base sstable.WriterOp
 		o.unrepaired, o.opts.RepairedAt = &rest, t.RepairedAt
 	}
 	return o
-}
-
-// encodingOf returns the base values for the output's timestamps, deletion times and TTLs, which an SSTable stores as differences from a
-// base. Each base is the minimum over all inputs.
-func encodingOf(inputs []Live) sstable.EncodingStats {
-	var e sstable.EncodingStats
-	for i, in := range inputs {
-		h := &in.Reader.Statistics().Header
-		f := sstable.EncodingStats{MinTimestamp: h.MinTimestamp, MinLocal: h.MinLocal, MinTTL: int32(h.MinTTL)}
-		if i == 0 {
-			e = f
-			continue
-		}
-		e.MinTimestamp, e.MinLocal, e.MinTTL = min(e.MinTimestamp, f.MinTimestamp), min(e.MinLocal, f.MinLocal), min(e.MinTTL, f.MinTTL)
-	}
-	return e
 }
 
 // columnsOf returns the columns of t that occur in any input, because listing fewer columns makes rows shorter. The

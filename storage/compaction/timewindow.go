@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 )
@@ -123,6 +124,17 @@ func (s *timeWindow) window(t *Table) int64 { return s.start(s.o.seconds(t.MaxTi
 
 // start returns the start of the window that contains a time in seconds. Division rounds toward zero, as in Java.
 func (s *timeWindow) start(seconds int64) int64 { return seconds - seconds%s.o.windowSeconds }
+
+// Windows returns a function that names the time window of a write timestamp. A table that is not compacted by time has one window.
+// A date-tiered table, whose windows move, gets the default windows of the time-window strategy.
+func Windows(t *schema.Table) func(timestamp int64) int64 {
+	o := parseOptions(t.Options.Compaction)
+	switch o.strategy().(type) {
+	case *timeWindow, *dateTiered:
+		return func(timestamp int64) int64 { return o.seconds(timestamp) / o.windowSeconds }
+	}
+	return func(int64) int64 { return 0 }
+}
 
 // byWindow groups SSTables by the start of their window, and returns the start of the newest window seen so far.
 func (s *timeWindow) byWindow(tables []*Table) (windows map[int64][]*Table, newest int64) {

@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/progressbar"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -44,26 +47,23 @@ func (r *restorer) tellLostGrants(ctx context.Context, whole *Manifest, changes 
 // savedGrants returns the permissions that a backup has on some resources, as statements. The map has the names of the resources in CQL.
 func (r *restorer) savedGrants(ctx context.Context, m *Manifest, on map[auth.Resource]string) (statements []string, err error) {
 	t := r.saved.Table(authKeyspace, "role_permissions")
-	var sources []row.Source
+	var sstables []*SSTable
 	for _, x := range m.SSTables {
-		if x.TableID != t.ID {
-			continue
+		if x.TableID == t.ID {
+			sstables = append(sstables, &x)
 		}
-		d := delivery{restorer: &restorer{RestoreOptions: r.RestoreOptions, cluster: r.cluster, store: r.store, manifest: m, partitioner: r.partitioner}}
-		d.table, d.source, d.moved = t, &x, transfer{report: r.Report, passes: 1}
-		defer d.close()
-		if err := d.open(ctx); err != nil {
-			return nil, err
-		}
-		projection, err := d.reader.Project(t)
-		if err != nil {
-			return nil, err
-		}
-		sources = append(sources, within{projection.Stream(sstable.All()), d.owned})
 	}
-	if len(sources) == 0 {
+	if len(sstables) == 0 {
 		return nil, nil
 	}
+	whole := *r
+	whole.manifest, whole.Report = m, &Report{Out: progressbar.New(io.Discard, progressbar.Bytes)}
+	d := whole.newDelivery(t, sstables, "", 1)
+	defer d.close()
+	if err := d.open(ctx); err != nil {
+		return nil, err
+	}
+	sources := sliceutil.Map(d.inputs, func(s *input) row.Source { return s.stream(sstable.All()) })
 	layout, now := row.NewLayout(t), time.Now().Unix()
 	it := merge.Rows(ctx, layout, merge.Sources(layout, sources))
 	defer it.Close()

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/operations"
@@ -31,7 +30,7 @@ type RestoreOptions struct {
 	// Jobs is the number of SSTables that are restored at a time.
 	Jobs int
 	// TempDir is the folder for temporary files; "" means the system's temporary folder. Each SSTable that is being restored needs twice
-	// its size in this folder.
+	// its size in this folder. The replicas' copies of a table are merged only if the folder has room for all of them (see mergeRoom).
 	TempDir string
 	Report  *Report
 }
@@ -229,21 +228,22 @@ func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables [
 		return err
 	}
 	ledgers := sliceutil.Map(states, func(s operations.RestoreState) *ledger { return &ledger{names: slices.Clone(s.Staged)} })
-	err = parallel(ctx, r.Jobs, len(sstables), func(ctx context.Context, i int) error {
-		d := delivery{restorer: r, table: t, source: sstables[i], number: strconv.Itoa(i + 1)}
-		// Each byte is transferred twice: from the store, and then to the nodes.
-		d.moved = transfer{report: r.Report, size: d.source.size(), passes: 2}
+	deliveries := r.plan(t, sstables, states)
+	err = parallel(ctx, r.Jobs, len(deliveries), func(ctx context.Context, i int) error {
+		d := deliveries[i]
 		var to []receiver
 		for j, n := range r.cluster.nodes {
 			if _, has := slices.BinarySearch(states[j].Staged, d.receipt()); !has && !states[j].Imported {
 				to = append(to, receiver{n, shares[j], ledgers[j]})
 			}
 		}
-		err := d.deliver(ctx, to)
-		if err == nil {
-			d.moved.end(len(to) > 0)
+		if err := d.deliver(ctx, to); err != nil {
+			return err
 		}
-		return err
+		for _, s := range d.inputs {
+			s.moved.end(len(to) > 0)
+		}
+		return nil
 	})
 	// Ask the nodes for their files again, because a TRUNCATE or another restore may have removed files that a node had received.
 	if err == nil {

@@ -1,11 +1,13 @@
 package backup
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 
 	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // span is a token range, parsed from an operations.Span.
@@ -47,6 +49,13 @@ func (s spans) contain(first, last token.Token) bool {
 func (s spans) overlap(first, last token.Token) bool {
 	x := s.reaching(first)
 	return x != nil && (x.start == nil || x.start.Less(last))
+}
+
+// ranges converts s to the form of the package token.
+func (s spans) ranges(p token.Partitioner) token.Ranges {
+	return sliceutil.Map(s, func(x span) token.Range {
+		return token.Range{Start: *cmp.Or(x.start, new(p.Min())), End: *cmp.Or(x.end, new(p.Max()))}
+	})
 }
 
 // coverRing reports whether the given token ranges together cover the whole ring. A gap can end only at the start of a range or at the end
