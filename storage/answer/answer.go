@@ -197,6 +197,25 @@ func (r *decoder) body(dst *row.Row) {
 }
 
 func (p *Partition) decode(r *decoder, clustering int) {
+	p.decodeHead(r)
+	for p.decodeToRow(r, clustering) {
+		x := &row.Row{Clustering: r.clustering(make([][]byte, 0, clustering), clustering)}
+		r.body(x)
+		p.Items = append(p.Items, row.Unfiltered{Row: x})
+	}
+}
+
+// clustering appends the n values of a row's clustering to dst, which must be empty.
+func (r *decoder) clustering(dst [][]byte, n int) [][]byte {
+	dst = r.Values(dst, n)
+	if len(dst) != n {
+		r.Fail()
+	}
+	return dst
+}
+
+// decodeHead decodes what precedes a partition's items.
+func (p *Partition) decodeHead(r *decoder) {
 	p.Key = r.Bytes()
 	p.Token = token.Token{Prefix: uint64(r.Int64()), Rest: string(r.Bytes())}
 	flags := r.Byte()
@@ -209,17 +228,16 @@ func (p *Partition) decode(r *decoder, clustering int) {
 		p.Static = new(row.Row)
 		r.body(p.Static)
 	}
+}
+
+// decodeToRow decodes the items that precede the partition's next row. It reports whether the clustering and body of a row follow.
+func (p *Partition) decodeToRow(r *decoder, clustering int) bool {
 	for !r.Bad {
 		switch kind := r.Byte(); {
 		case kind == itemEnd:
-			return
+			return false
 		case kind == itemRow:
-			x := &row.Row{Clustering: r.Values(make([][]byte, 0, clustering), clustering)}
-			if len(x.Clustering) != clustering {
-				r.Fail()
-			}
-			r.body(x)
-			p.Items = append(p.Items, row.Unfiltered{Row: x})
+			return true
 		case kind == itemPause && p.Paused && !p.Whole:
 			if p.End = r.Values(nil, clustering); len(p.End) != clustering || clustering == 0 {
 				r.Fail()
@@ -238,6 +256,7 @@ func (p *Partition) decode(r *decoder, clustering int) {
 			r.Fail()
 		}
 	}
+	return false
 }
 
 // Digest is a hash of an encoded answer. Nodes of the same release use it to compare their data.

@@ -81,6 +81,13 @@ func (n *namer) row(p *Partition, r *row.Row) Element {
 	return Element(murmur3.Sum64(n.buf))
 }
 
+// encodedRow returns the same hash as namer.row, from the encoding of the row's clustering and body.
+func (n *namer) encodedRow(p *Partition, encoded []byte) Element {
+	n.begin(p)
+	n.buf = append(append(n.buf, itemRow), encoded...)
+	return Element(murmur3.Sum64(n.buf))
+}
+
 // appendHead appends a partition's flags, deletion and static row.
 func appendHead(dst []byte, p *Partition) []byte {
 	flags := len(dst)

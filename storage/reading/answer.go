@@ -106,7 +106,12 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 		purger.KeepTombstones()
 	}
 	a.source = asked{src, ctx}
-	b, err := answer.Append(a.short[:0], v.Layout, r, rd.boundedSource(&a.source, r), purger, st.LongestTTL())
+	// The caller's buffer is used if it is the larger one, as in a repair, which reads many large answers in a row.
+	out := a.short[:0]
+	if len(dst) == 0 && cap(dst) > len(a.short) {
+		out = dst
+	}
+	b, err := answer.Append(out, v.Layout, r, rd.boundedSource(&a.source, r), purger, st.LongestTTL())
 	if err = cmp.Or(r.Memory.Err(), err); len(dst) == 0 && cap(b) > len(a.short) {
 		return b, err
 	}

@@ -154,7 +154,7 @@ func (r *Row) IsLive(now int64) bool {
 
 // Clone returns a deep copy of r that shares no bytes with it.
 func (r *Row) Clone() *Row {
-	buf := make([]byte, 0, r.valueBytes())
+	buf := make([]byte, 0, r.ValueBytes())
 	clone := func(v []byte) []byte {
 		if v == nil {
 			return nil
@@ -183,9 +183,10 @@ func (r *Row) Clone() *Row {
 const CellBytes, rowBytes = 80, 128
 
 // Bytes returns how many bytes of memory a clone of the row takes.
-func (r *Row) Bytes() int { return rowBytes + CellBytes*len(r.Cells) + r.valueBytes() }
+func (r *Row) Bytes() int { return rowBytes + CellBytes*len(r.Cells) + r.ValueBytes() }
 
-func (r *Row) valueBytes() (n int) {
+// ValueBytes returns the total length of the clustering values, the paths and the values of the cells.
+func (r *Row) ValueBytes() (n int) {
 	for _, v := range r.Clustering {
 		n += len(v)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/requests/coordinator"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
-	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -179,6 +178,7 @@ type surveyor struct {
 	now     func() time.Time
 	begun   time.Time
 	buf     []byte
+	summer  answer.Summer
 	spent   int64 // roughly how many bytes of data were read
 	// owed is the total length of the pauses that are due, but have not been taken yet.
 	owed time.Duration
@@ -199,69 +199,68 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 	var m marker
 	for rd := whole; ; {
 		begun := x.now()
-		var a *answer.Answer
 		var err error
-		if x.buf, err = x.replica.Answer(ctx, x.buf[:0], &rd); err == nil {
-			a, err = answer.Decode(x.buf, rd.Table)
-		}
-		if err != nil {
+		if x.buf, err = x.replica.Answer(ctx, x.buf[:0], &rd); err != nil {
 			return nil
 		}
-		parts, more := a.Partitions, a.More
+		in := &x.summer
+		in.Open(x.buf, rd.Table, of.Since)
+		more, some := in.More(), !in.Ended()
+		var p answer.Summary
 		// This read continues a partition, whose deletion and static row were already counted with its first rows.
-		if rd.Keys != nil {
-			if more = true; len(parts) == 0 {
-				parts = []answer.Partition{{Key: rd.Keys[0], Token: whole.Range.Start.Token, Whole: true}}
-			}
-			parts[0].Deletion, parts[0].Static = row.Live, nil
+		continues := rd.Keys != nil
+		if continues {
+			more, some = true, true
+			p = answer.Summary{Key: rd.Keys[0], Token: whole.Range.Start.Token, Whole: true, Empty: true}
 		}
-		counted, from := parts, 0
-		if of.Since > 0 {
-			counted = sliceutil.Map(parts, func(p answer.Partition) answer.Partition { return p.Since(of.Since) })
-		}
-		for i := range parts {
-			p := &parts[i]
-			if of.Since <= 0 || !counted[i].Empty() {
-				x.spent += m.weigh(&counted[i])
+		for left := some; left; continues = false {
+			if !in.Ended() {
+				in.Next(&p, continues)
 			}
-			// A replica stops only at a checksum boundary, and sets one only after it has counted enough data. A read with a Since
-			// timestamp does not count older data, so the next boundary may be far away. If the request has run out of time, an extra
-			// boundary is therefore set here.
-			overdue := of.Since > 0 && i == len(parts)-1 && len(p.Key) > 0 && (more || !p.Whole) && x.late()
-			if !p.Whole && (overdue || m.partition > mostWeight && len(p.Key) > 0 && x.late()) {
-				p.Whole = true
-				m.total.skipped++
+			if in.Err() != nil {
+				return nil
 			}
-			if !p.Whole || !m.endsAt(p.Key) && !overdue {
-				continue
-			}
-			m.add(counted[from : i+1])
-			m.mark(p.Key)
-			x.spent += keyCost * int64(len(p.Key))
-			if from = i + 1; x.tired() {
+			left = !in.Ended()
+			if x.count(&m, &p, of.Since > 0, !left && (more || !p.Whole)) && x.tired() {
 				return m.marks
 			}
 		}
-		m.add(counted[from:])
-		if x.pause(ctx, x.now().Sub(begun)) != nil {
+		if in.Err() != nil || x.pause(ctx, x.now().Sub(begun)) != nil {
 			return nil
 		}
-		if len(parts) == 0 || !more && parts[len(parts)-1].Whole {
+		if !some || (!more && p.Whole) {
 			return append(m.marks, m.total)
 		}
-		last := &parts[len(parts)-1]
 		// The key is copied, because the next answer reuses the buffer.
-		key := bytes.Clone(last.Key)
-		whole.Range.Start = request.KeyBound{Token: last.Token, Key: key}
-		if rd = whole; !last.Whole {
-			after := last.Last()
-			position := &request.Position{Key: key, Clustering: make([][]byte, len(after))}
-			for i := range after {
-				position.Clustering[i] = bytes.Clone(after[i])
-			}
-			rd.Range, rd.Keys, rd.After = request.KeyRange{}, [][]byte{key}, position
+		key := bytes.Clone(p.Key)
+		whole.Range.Start = request.KeyBound{Token: p.Token, Key: key}
+		if rd = whole; !p.Whole {
+			rd.Range, rd.Keys, rd.After = request.KeyRange{}, [][]byte{key}, &request.Position{Key: key, Clustering: row.CloneValues(p.Last)}
 		}
 	}
+}
+
+// count adds a partition, or its next rows, to the totals of a range, and reports whether it has set a mark behind it. It sets p.Whole if
+// it gives up the rest of the partition. The parameter "recent" says that the read has a Since timestamp, and "cut" that p ends an answer
+// which another must follow.
+func (x *surveyor) count(m *marker, p *answer.Summary, recent, cut bool) bool {
+	if !recent || !p.Empty {
+		x.spent += m.add(p)
+	}
+	// A replica stops only at a checksum boundary, and sets one only after it has counted enough data. A read with a Since timestamp does
+	// not count older data, so the next boundary may be far away. If the request has run out of time, an extra boundary is therefore set
+	// here.
+	overdue := recent && cut && len(p.Key) > 0 && x.late()
+	if !p.Whole && (overdue || (m.partition > mostWeight && len(p.Key) > 0 && x.late())) {
+		p.Whole = true
+		m.total.skipped++
+	}
+	if !p.Whole || (!m.endsAt(p.Key) && !overdue) {
+		return false
+	}
+	m.mark(p.Key)
+	x.spent += keyCost * int64(len(p.Key))
+	return true
 }
 
 // pause sleeps after a step of the survey, in proportion to the time that the step took. The sleep is shortened if necessary, so that the
@@ -286,29 +285,16 @@ type marker struct {
 	partition, marked int64
 }
 
-// weigh adds the weight of a partition, or of the next rows of the current partition, to the totals. It returns the added weight.
-func (m *marker) weigh(p *answer.Partition) (weight int64) {
+// add adds the checksum and the weight of a partition, or of the next rows of the current partition, to the totals. It returns the added
+// weight.
+func (m *marker) add(p *answer.Summary) int64 {
+	weight := rowWeight*p.Items + cellWeight*p.Cells + p.Bytes
 	if m.partition == 0 {
-		weight = rowWeight + int64(len(p.Key)) + weightOf(p.Static)
-	}
-	for i := range p.Items {
-		weight += rowWeight + weightOf(p.Items[i].Row)
+		weight += rowWeight + int64(len(p.Key))
 	}
 	m.partition += weight
 	m.total.weight += weight
-	return weight
-}
-
-func weightOf(r *row.Row) (weight int64) {
-	if r == nil {
-		return 0
-	}
-	for _, v := range r.Clustering {
-		weight += int64(len(v))
-	}
-	for i := range r.Cells {
-		weight += cellWeight + int64(len(r.Cells[i].Path)+len(r.Cells[i].Value))
-	}
+	m.total.sum += p.Sum
 	return weight
 }
 
@@ -318,13 +304,6 @@ func (m *marker) endsAt(key []byte) bool {
 	weight := m.partition
 	m.partition = 0
 	return len(key) > 0 && (int64(crc32.ChecksumIEEE(key)%usualWeight) < weight || m.total.weight-m.marked >= mostWeight)
-}
-
-// add adds the element hashes of some partitions to the checksum of the range.
-func (m *marker) add(parts []answer.Partition) {
-	for _, e := range (&answer.Answer{Partitions: parts}).Elements() {
-		m.total.sum += uint64(e)
-	}
 }
 
 // mark sets a mark after the partition that was added last.
