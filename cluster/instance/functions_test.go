@@ -4,13 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 const (
@@ -49,6 +52,40 @@ func TestComputationsEndAtTimeout(t *testing.T) {
 	s.refused(c, batch("INSERT INTO ks.t (k, c, v) VALUES (2, 1, '"+strings.Repeat("a", 18)+"');"), cql.CodeWriteTimeout, "")
 	if rows := s.Run(c, "SELECT c FROM ks.t WHERE k = 2 USING TIMEOUT 60s").Rows; len(rows) > 0 {
 		t.Error("a batch that has timed out is written")
+	}
+}
+
+// TestLongCallLeavesConnection reads by key with a function that is quick for some rows, long for one, and endless for another. The
+// requests behind such a read must not wait for it.
+func TestLongCallLeavesConnection(t *testing.T) {
+	t.Parallel()
+	s := startSite(t, 1, withFunctions+"user_defined_functions_fail_timeout: 1m\nread_request_timeout: 1m\n")
+	c := s.Login("")
+	s.Run(c, createKeyspace, "CREATE TABLE ks.t (k int, c int, PRIMARY KEY (k, c))",
+		"CREATE FUNCTION ks.f (n int) RETURNS NULL ON NULL INPUT RETURNS int LANGUAGE java AS 'int i = 0; while (i != n || n < 0) i++; return i;'")
+	for _, values := range []string{"1, 1", "1, 2", "1, 100000", "2, -1"} {
+		s.Run(c, "INSERT INTO ks.t (k, c) VALUES ("+values+")")
+	}
+	var got []int32
+	for _, r := range s.Run(c, "SELECT ks.f(c) FROM ks.t WHERE k = 1").Rows {
+		got = append(got, types.Int32(r[0]))
+	}
+	if !slices.Equal(got, []int32{1, 2, 100000}) {
+		t.Errorf("the rows are %v", got)
+	}
+	c = s.Login("")
+	requests := sliceutil.Map([]string{"SELECT ks.f(c) FROM ks.t WHERE k = 2", "SELECT c FROM ks.t WHERE k = 2"}, func(text string) client.Request {
+		q := wire.Query{Text: []byte(text), QueryParams: wire.QueryParams{Consistency: cql.One}}
+		return client.Request{Op: wire.OpQuery, Body: q.Append(nil, c.Version())}
+	})
+	var order []int
+	// Closing the connection cancels the endless read, and makes SendAll fail.
+	_ = c.SendAll(requests, func(i int, _ error) {
+		order = append(order, i)
+		c.Close()
+	})
+	if len(order) == 0 || order[0] != 1 {
+		t.Errorf("the requests are answered in the order %v", order)
 	}
 }
 

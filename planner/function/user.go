@@ -74,6 +74,11 @@ func (c *Calls) begin(f *User) (*java.Program, error) {
 	if err := c.host.Memory.Take(compiledBytes * len(f.Body)); err != nil {
 		return nil, err
 	}
+	if len(f.Body) > longBody {
+		if err := c.end(c.pause(0)); err != nil {
+			return nil, err
+		}
+	}
 	p, err := f.compiled()
 	if err != nil {
 		return nil, cql.Invalidf("Function '%s' exists but hasn't been loaded successfully for the following reason: %v. Please see the server log for details",
@@ -118,6 +123,9 @@ type User struct {
 
 // compiledBytes is how many bytes of memory a compiled program takes for each byte of its source.
 const compiledBytes = 40
+
+// Compiling a body of more than longBody bytes counts as a long call.
+const longBody = 2 << 10
 
 // compiled returns the program of a scalar function.
 func (f *User) compiled() (p *java.Program, err error) {

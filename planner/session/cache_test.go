@@ -78,6 +78,34 @@ func TestRecentStatement(t *testing.T) {
 	want(ids[1], "")
 }
 
+// TestKnownStatement checks when a PREPARE may reuse a cached statement.
+func TestKnownStatement(t *testing.T) {
+	snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
+		"CREATE TABLE k.t (a int PRIMARY KEY, b int)")
+	h := New(Options{Partitioner: token.Murmur3{}, Backend: schemaOnly{snap: snap}})
+	const qualified, bare, roles, change = "SELECT a FROM k.t", "SELECT a FROM t", "LIST ROLES", "ALTER TABLE k.t ADD c int"
+	for text, keyspace := range map[string]string{qualified: "k", bare: "k", roles: "", change: ""} {
+		st, err := h.prepare(snap, keyspace, text, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		h.prepared.put(st.id, st, 1)
+	}
+	for c, want := range map[[2]string]bool{
+		{"", qualified}: true, {"k", qualified}: true, {"other", qualified}: true, {"k", bare}: true, {"", roles}: true,
+		{"", bare}: false, {"other", bare}: false, {"k", roles}: false, {"", change}: false,
+		// These have the id of the bare statement.
+		{"", "k" + bare}: false, {"kS", bare[1:]}: false,
+	} {
+		if st := h.known(snap, c[0], c[1]); (st != nil) != want {
+			t.Errorf("%q: %v", c, st)
+		}
+	}
+	if h.known(&schema.Snapshot{Epoch: snap.Epoch + 1}, "", qualified) != nil {
+		t.Error("a plan for an older schema is reused")
+	}
+}
+
 // schemaOnly is a node that only provides its schema.
 type schemaOnly struct {
 	exec.Writer

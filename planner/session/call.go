@@ -422,7 +422,12 @@ func (k *call) servePrepare() {
 		k.finish(err)
 		return
 	}
-	st, err := k.h.prepare(k.h.o.Backend.Schema(), ks, text, &k.tab)
+	snap := k.h.o.Backend.Schema()
+	st := k.h.known(snap, ks, text)
+	known := st != nil
+	if !known {
+		st, err = k.h.prepare(snap, ks, text, &k.tab)
+	}
 	if k.st = st; err == nil {
 		err = st.plan.Guard(k.env.Guard)
 	}
@@ -430,14 +435,11 @@ func (k *call) servePrepare() {
 		k.finish(err)
 		return
 	}
-	if st.ambiguous() && k.h.prepared.get(st.id) == nil {
-		k.c.warnUse(k.r, ks, st, p.Keyspace != "")
-	}
-	if k.h.prepared.put(st.id, st, st.weigh(len(text), len(st.literals))) {
-		k.h.overflow.Do(func() {
-			k.h.o.Log.Warn("The cache of prepared statements is full, so clients have to prepare statements again. Bind values instead of "+
-				"writing them into statements, or raise prepared_statements_cache_size", slog.Int64("cache_mib", k.h.o.PreparedBytes>>20))
-		})
+	if known {
+		k.h.prepared.used(st.id)
+		k.h.histories.keep(st.id, st.history)
+	} else {
+		k.remember(st, ks, p.Keyspace != "")
 	}
 	k.c.learnTypes(st)
 	answer := wire.Prepared{
@@ -445,6 +447,19 @@ func (k *call) servePrepare() {
 	}
 	k.reply(wire.AppendPrepared(k.r.Begin(), k.r.Version, &answer))
 	k.finish(nil)
+}
+
+// remember caches a statement that was just prepared. The other parameters are those of conn.warnUse.
+func (k *call) remember(st *statement, used string, own bool) {
+	if st.ambiguous() && k.h.prepared.get(st.id) == nil {
+		k.c.warnUse(k.r, used, st, own)
+	}
+	if k.h.prepared.put(st.id, st, st.weigh(len(st.text), len(st.literals))) {
+		k.h.overflow.Do(func() {
+			k.h.o.Log.Warn("The cache of prepared statements is full, so clients have to prepare statements again. Bind values instead of "+
+				"writing them into statements, or raise prepared_statements_cache_size", slog.Int64("cache_mib", k.h.o.PreparedBytes>>20))
+		})
+	}
 }
 
 // warnUse warns the client that a prepared statement depends on USE, because the statement names a table without its keyspace. Each

@@ -14,9 +14,10 @@ import (
 )
 
 // heavy reports whether st may run so long that it would delay later requests on its connection. The heavy statements are scans,
-// conditional writes, transactions, schema changes, and calls of user functions.
+// conditional writes, transactions, schema changes, and writes that call user functions. A read that calls them starts as a small one,
+// because it can start again if a call turns out to be long.
 func (h *Handler) heavy(st *statement) bool {
-	if st.plan.CallsUsers || st.plan.Timeout != nil {
+	if (st.plan.CallsUsers && !st.onlyReads()) || st.plan.Timeout != nil {
 		return true
 	}
 	switch body := st.plan.Body.(type) {

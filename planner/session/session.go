@@ -396,6 +396,22 @@ func (h *Handler) prepare(snap *schema.Snapshot, keyspace, text string, tab *ram
 	return st, nil
 }
 
+// known returns the cached statement that Handler.prepare would create again, or nil.
+func (h *Handler) known(snap *schema.Snapshot, keyspace, text string) *statement {
+	// Only parsing tells whether the text names its keyspace, so both ids are tried.
+	st := h.prepared.get(preparedID(keyspace, text, true))
+	if keyspace != "" && (st == nil || !st.qualified) {
+		st = h.prepared.get(preparedID(keyspace, text, false))
+	}
+	if st == nil || st.text != text || st.plan.SchemaEpoch != snap.Epoch || (!st.qualified && st.keyspace != keyspace) {
+		return nil
+	}
+	if _, once := st.plan.Body.(*planner.SchemaPlan); once {
+		return nil
+	}
+	return st
+}
+
 // This type remembers the prepared statement that a value of the type call has executed last. The statement can be used again without a
 // cache lookup, as long as the cache has not removed or replaced any entry.
 type recent struct {

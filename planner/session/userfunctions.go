@@ -24,6 +24,9 @@ func (k *call) allowCalls(ctx context.Context) {
 // Pause implements function.Request.
 func (c *functionCaller) Pause(time.Duration) error {
 	k := c.k
+	if k.out.small {
+		return errTooLong
+	}
 	if err := k.overdue(); err != nil {
 		return err
 	}
