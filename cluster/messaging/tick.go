@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// tick is the interval between deadline checks, so a timeout may be reported this much late.
+	// tick is the interval between deadline checks while calls are under way, so a timeout may be reported this much late. If none is,
+	// the next check comes with the next pulse.Light.
 	tick = 40 * time.Millisecond
 	// restAfter is how long the checks keep that interval once a message has ended a rest.
 	restAfter = 2 * time.Second
@@ -53,14 +54,20 @@ func (m *Messenger) Resting() <-chan struct{} {
 // mayRest begins or continues a rest, unless a call is waiting for its deadline. The flag is set first, so that no new call is overlooked.
 func (m *Messenger) mayRest(now int64) bool {
 	m.rest.on.Store(true)
-	waits := m.self.waits(now)
-	for _, p := range *m.peers.Load() {
-		waits = waits || p.waits(now)
-	}
+	waits := m.waits(now)
 	if waits {
 		m.rest.on.Store(false)
 	}
 	return !waits
+}
+
+// waits reports whether any call is under way, other than a routine call that has just begun.
+func (m *Messenger) waits(now int64) bool {
+	waits := m.self.waits(now)
+	for _, p := range *m.peers.Load() {
+		waits = waits || p.waits(now)
+	}
+	return waits
 }
 
 // waits reports whether a call to the peer is under way, other than a routine call that has just begun.
@@ -95,6 +102,8 @@ func (m *Messenger) tick() {
 			} else {
 				busy = now
 			}
+		} else if !m.waits(now) {
+			wait = pulse.Until(time.Now(), pulse.Light)
 		}
 		t.Reset(wait)
 		m.ticked.Store(now + int64(wait-tick)) // a rest must not look like a pause of the process

@@ -5,6 +5,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/socket"
 )
 
 // This method handles one message, and reports whether the calling goroutine should go on with the next message.
@@ -13,6 +14,9 @@ func (c *Conn) dispatch(e *wire.Envelope) bool {
 		return c.ctx.Err() == nil
 	}
 	if stage(c.stage.Load()) != stageReady {
+		if e.Opcode == wire.OpAuthResponse { // hashing a password takes long
+			socket.KeepMonitor()
+		}
 		return c.handshake(e)
 	}
 	c.served.Add(1)

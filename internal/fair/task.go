@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/socket"
 )
 
 const (
@@ -139,8 +140,11 @@ func (t *Task) Step(ctx context.Context) error {
 
 // Check is Step for a larger piece of work: it always reads the clock.
 func (t *Task) Check(ctx context.Context) error {
-	s, cold := t.s, t.cold()
+	s, cold, light := t.s, t.cold(), t.Light()
 	now := t.measure(cold)
+	if light && !t.Light() {
+		socket.KeepMonitor()
+	}
 	if t.unpaid >= longQuantum || t.unpaid >= quantum && s.short.recent(now) {
 		if err := t.pay(ctx, now); err != nil {
 			return err

@@ -11,6 +11,8 @@ import (
 )
 
 const (
+	// Light is the period at which a node under a light load does its most frequent work.
+	Light = 100 * time.Millisecond
 	// Rest is the period at which an idle member of a cluster does its most frequent work. Longer periods should be multiples of it.
 	Rest = 500 * time.Millisecond
 	// RestAlone is the same period for a node without peers.

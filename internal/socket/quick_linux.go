@@ -17,11 +17,14 @@ import (
 // returns.
 const mostBytes = 256 << 10
 
+// A read of at least longRead bytes may bring much work.
+const longRead = 4 << 10
+
 // Quick returns a connection that behaves like c. If c is not plain TCP, it returns c.
 func Quick(c net.Conn) net.Conn { return Restful(c, nil) }
 
-// Restful is Quick for a connection that carries messages even in an idle process. While "resting" is set, the connection does not call
-// KeepMonitor, because the monitor would then wake many times for each message. Its owner must call KeepMonitor before any long work.
+// Restful is Quick for a connection that carries messages even in an idle process. While "resting" is set, the connection does not wake
+// the Go runtime's monitor thread, which would otherwise run many times for each message. Its owner must call KeepMonitor before any long work.
 func Restful(c net.Conn, resting *atomic.Bool) net.Conn {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
@@ -60,7 +63,7 @@ type direction struct {
 
 func (d *direction) call(trap, fd, flags uintptr) (done bool) {
 	if d.resting == nil || !d.resting.Load() {
-		KeepMonitor()
+		monitor.noteCall()
 	}
 	for {
 		n, _, errno := syscall.RawSyscall6(trap, fd, uintptr(unsafe.Pointer(&d.b[0])), uintptr(min(len(d.b), mostBytes)), flags, 0, 0)
@@ -97,6 +100,9 @@ func (c *conn) Read(b []byte) (int, error) {
 	if c.in.waited {
 		c.rested = time.Now()
 	}
+	if n >= longRead {
+		KeepMonitor()
+	}
 	if n == 0 && err == nil {
 		err = io.EOF
 	}
@@ -112,39 +118,4 @@ func (c *conn) Write(b []byte) (sent int, err error) {
 		n, err = c.result(&c.out, "write", c.raw.Write(c.out.try))
 	}
 	return sent, err
-}
-
-// A busy process keeps a timer of monitorNap running, which wakes the monitor without further system calls. That timer would wake an idle
-// process once more for each message, so only one in callsPerTimer calls starts it, and it ends after a period without a call.
-const (
-	monitorNap    = 10 * time.Millisecond
-	callsPerTimer = 128
-)
-
-// These are the states of that timer.
-const (
-	timerOff = iota
-	timerUnused
-	timerUsed
-)
-
-var monitorTimer, monitorCalls atomic.Uint32
-
-// KeepMonitor wakes the Go runtime's monitor thread from time to time. That thread is needed to preempt long requests. In an idle process
-// it sleeps until the next timer, or until an ordinary system call wakes it. The raw system calls of this package do not wake it.
-func KeepMonitor() {
-	if monitorTimer.Load() == timerUsed || monitorTimer.CompareAndSwap(timerUnused, timerUsed) {
-		return
-	}
-	if monitorCalls.Add(1)%callsPerTimer == 0 && monitorTimer.CompareAndSwap(timerOff, timerUnused) {
-		time.AfterFunc(monitorNap, renewTimer)
-	}
-	_, _, _ = syscall.Syscall(syscall.SYS_GETPID, 0, 0, 0)
-}
-
-func renewTimer() {
-	if !monitorTimer.CompareAndSwap(timerUnused, timerOff) {
-		monitorTimer.Store(timerUnused)
-		time.AfterFunc(monitorNap, renewTimer)
-	}
 }

@@ -102,11 +102,11 @@ func TestRestful(t *testing.T) {
 	a, _ := connect(t)
 	a = Restful(a.(*conn).TCPConn, &resting)
 	for _, rests := range []bool{true, false} {
-		harness.Await(t, "no timer stands in for the calls", func() bool { return monitorTimer.Load() == timerOff })
+		harness.Await(t, "no timer stands in for the calls", func() bool { return monitor.load.Load() == rare })
 		resting.Store(rests)
-		before := monitorCalls.Load()
+		before := monitor.calls.Load()
 		_, err := a.Write([]byte{0})
-		if woke := monitorCalls.Load() != before; err != nil || woke == rests {
+		if woke := monitor.calls.Load() != before; err != nil || woke == rests {
 			t.Errorf("resting %v: woke the monitor %v, error %v", rests, woke, err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/event"
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 // kind is a class of disk operations that have the same time limit.
@@ -38,7 +39,7 @@ var limits = [kinds]struct {
 
 const (
 	// tick is the time between two checks. No check runs while the disk is idle.
-	tick = 150 * time.Millisecond
+	tick = pulse.Light
 	// slowRead is the time after which a single read makes the disk doubted.
 	slowRead = 300 * time.Millisecond
 	// hungAfter is how long a stalled operation must have run for the disk to count as hung.
@@ -124,7 +125,9 @@ func (w *Watch) keepTicking() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.closed {
-		w.timer, w.due = time.AfterFunc(tick, w.check), time.Now().Add(tick)
+		now := time.Now()
+		wait := pulse.Until(now, tick)
+		w.timer, w.due = time.AfterFunc(wait, w.check), now.Add(wait)
 	}
 }
 
