@@ -639,6 +639,19 @@ benchmarks:
         $GO -C integration run ./bench -paired "$PWD/.cache/helenus-40fd4248" -ring=$ring -rounds 11 -seconds 1 $BENCHFLAGS "$HELENUS_BIN"
       done
 
+  - name: light
+    shows: This version and 0.4.0 get 200 requests a second, on one node and on three, with synced writes and without.
+    needs: git, Linux
+    takes: minutes
+    make: build .cache/helenus-1e454242
+    run: |
+      for sync in batch periodic; do
+        for ring in false true; do
+          echo "commitlog_sync: $sync, three nodes: $ring"
+          HELENUS_COMMITLOG_SYNC=$sync $GO -C integration run ./bench -paired "$PWD/.cache/helenus-1e454242" -light 200 -ring=$ring -rounds 5 -seconds 1 $BENCHFLAGS "$HELENUS_BIN"
+        done
+      done
+
   - name: rewrites
     shows: This version, 0.3.0 and Cassandra compact the same SSTables. Flushes, streams, cleanups and repairs run beside 0.3.0.
     needs: git, Java and Maven

@@ -120,13 +120,16 @@ func (t *target) clustered(workload string, duration time.Duration) (f figures, 
 			return f, err
 		}
 	}
-	return t.drive(64, duration, func() error {
-		pk, ck := rand.IntN(clusteredKeys), rand.IntN(clusteredRows)
-		if workload == "write" || workload == "mixed" && rand.IntN(2) == 0 {
-			return t.driver.Query(writeClustered, pk, ck, v).Exec()
-		}
-		return expect(1, t.driver.Query("SELECT pk, ck, v FROM "+keyspace+".clustered WHERE pk = ? AND ck = ?", pk, ck))
-	})
+	return t.drive(64, duration, func() error { return t.oneRow(workload, v) })
+}
+
+// oneRow writes the value v to a random row of target.clustered, or reads such a row.
+func (t *target) oneRow(workload string, v []byte) error {
+	pk, ck := rand.IntN(clusteredKeys), rand.IntN(clusteredRows)
+	if workload == "write" || (workload == "mixed" && rand.IntN(2) == 0) {
+		return t.driver.Query(writeClustered, pk, ck, v).Exec()
+	}
+	return expect(1, t.driver.Query("SELECT pk, ck, v FROM "+keyspace+".clustered WHERE pk = ? AND ck = ?", pk, ck))
 }
 
 // noise returns bytes that do not compress.

@@ -66,6 +66,7 @@ var (
 	durable    = flag.Bool("durable", false, "compare the default of commitlog_sync with periodic and with Cassandra; -only chooses among node, ring, syncs and chores")
 	counted    = flag.Bool("instructions", false, "count the instructions of requests with valgrind, and hold them to their budget")
 	paired     = flag.String("paired", "", "earlier builds, with commas between, to compare with in paired rounds on one node, or with -ring on three")
+	light      = flag.Int("light", 0, "with -paired: send only so many requests a second, and count the wake-ups of threads")
 	rewrites   = flag.String("rewrites", "", "measure compactions, flushes, cleanups, streams and repairs beside this earlier program")
 	guide      = flag.String("guide", "", "write the profile for a profile-guided build to this file")
 	neighbours = flag.Int("neighbours", 0, "measure a light client beside floods, on 1 or 3 nodes")
@@ -113,6 +114,9 @@ func main() {
 	}
 	if *report != "" && (*counted || *durable || *scans || *shaped || *indexes || *cores || *serial || *sizes+*paired+*rewrites+*guide != "" || *dense > 0 || *upkeep > 0 || *neighbours+*tombstones+*feedRate+*burst+*grow+*far+*bank > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
+	}
+	if *light > 0 && *paired == "" {
+		log.Fatal("bench: -light needs -paired")
 	}
 	if err := run(flag.Arg(0)); err != nil {
 		log.Fatal("bench: ", err)

@@ -26,6 +26,9 @@ func runPaired(bin, dir string) error {
 		targets = append(targets, t)
 	}
 	targets[1].name = "control"
+	if *light > 0 {
+		return runLight(targets)
+	}
 	fmt.Printf("%-12s %-20s %9s %9s %13s %9s %9s %8s\n", "workload", "program", "CPU us/op", "CPU ratio", "its quartiles", "p99 ratio", "op/s", "RSS MiB")
 	for _, w := range workloads {
 		if !wanted(w) {
@@ -111,7 +114,13 @@ func launchLoaded(program, dir string, number int, three bool) (t *target, err e
 	if t.name = filepath.Base(program); err != nil {
 		return t, err
 	}
-	if t.driver, err = t.connect(func(c *gocql.ClusterConfig) { c.Consistency = level }); err != nil {
+	t.driver, err = t.connect(func(c *gocql.ClusterConfig) {
+		c.Consistency = level
+		if *light > 0 {
+			c.WriteCoalesceWaitTime = 0
+		}
+	})
+	if err != nil {
 		return t, err
 	}
 	t.add(&target{stop: t.driver.Close})

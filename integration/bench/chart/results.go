@@ -58,14 +58,14 @@ func readRuns(results fs.FS) ([]run, error) {
 // inMemory reads the output for one node, which has a line for each server.
 func inMemory(o *output) run {
 	const rate, p99, processorTime, loadedMemory = 0, 2, 4, 5 // the columns of a workload
-	const startTime, idleMemory = 0, 1                        // the columns of a server's own line
+	const startTime = 0                                       // the column of a server's own line
 	const write, read, mixed = "write-gocql ", "read-gocql ", "mixed-gocql "
 	figure := func(label, unit, workload string, column int) comparison {
 		return comparison{label, unit, o.number(workload+"helenus", column), o.number(workload+"cassandra", column)}
 	}
 	return run{
 		title: "Data that fit in memory",
-		cost:  "Processor time",
+		cost:  "CPU time",
 		charted: []comparison{
 			figure("write one row", "µs", write, processorTime),
 			figure("read one row", "µs", read, processorTime),
@@ -77,7 +77,6 @@ func inMemory(o *output) run {
 			figure("Write latency, 99th percentile", "µs", write, p99),
 			figure("Read latency, 99th percentile", "µs", read, p99),
 			figure("Time from the start until clients can connect", "ms", "", startTime),
-			figure("Memory when idle", "MiB", "", idleMemory),
 			figure("Memory under load", "MiB", mixed, loadedMemory),
 		},
 	}
