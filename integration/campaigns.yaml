@@ -74,6 +74,13 @@ campaigns:
     env: HELENUS_MODEL=${MODELTIME:-10m} TEST_SEEDS=${SEEDS:-}
     tests: [storage TestModel]
 
+  - name: undo-model
+    shows: A copy from the undo window equals the storage model of its time, through imports, schema changes, power cuts, encryption and damage.
+    takes: minutes
+    schedule: nightly
+    seeds: 500
+    tests: [storage TestUndoModel]
+
   - name: powercuts
     shows: After a power cut at a drawn moment, the storage engine opens with all that it had synced. Each seed is one cut.
     takes: minutes
@@ -773,6 +780,11 @@ benchmarks:
     shows: The storage engine and Pebble do the same work. BENCHFLAGS=-quick gives a first look.
     takes: minutes
     run: $GO -C integration run ./storagebench $BENCHFLAGS
+
+  - name: undo
+    shows: The processor time of writes with and without an undo window, and a copy of ten million rows against a backup with its log.
+    takes: minutes
+    run: $GO test ./storage -run '^$' -bench BenchmarkUndo -benchtime 1x -timeout 1h
 
   - name: values
     shows: A megabyte is compacted, repaired and streamed, in values of 100 KB and of 10 MB.

@@ -54,6 +54,7 @@ func (e *Engine) Discard(ctx context.Context, id schema.UUID, what compaction.Di
 	}
 	e.counterIDs.Forget(id)
 	defer e.arrivals.Forget(id)
+	defer e.revise(id)
 	return e.compactions.Discard(ctx, id, what, snapshot)
 }
 
@@ -145,6 +146,7 @@ func (e *Engine) salvageStore(ctx context.Context, st *table.Store) error {
 		if err := errors.Join(st.SetAside(f.Descriptor(), "One of its files is missing"), e.losing(st, Loss{Ranges: wholeRing})); err != nil {
 			return err
 		}
+		defer st.Revise()
 		return e.tables.Exchange(st, []string{name}, nil, nil)
 	})
 	if err == nil {
@@ -190,6 +192,7 @@ func (e *Engine) DropMissing(ctx context.Context) (dropped int, err error) {
 			// An error means that the SSTable is no longer live.
 			if e.tables.Exchange(st, []string{name}, nil, nil) == nil {
 				dropped++
+				st.Revise()
 			}
 		}
 	}

@@ -43,6 +43,7 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/transfer"
+	"github.com/helenusdb/helenus/storage/undo"
 )
 
 // Errors of the engine.
@@ -78,6 +79,7 @@ type Engine struct {
 	snapshots  *snapshot.Keeper
 	saver      *savedcache.Saver
 	archiver   *archive.Archiver // nil without Options.Archive, and before Replay
+	undo       *undo.Keeper      // nil without an undo window
 	throttle   writeThrottle
 	postponed  postponedWrites
 	samplers   sampler.Set
@@ -156,6 +158,7 @@ func Open(dir string, opts Options) (*Engine, error) {
 	if e.assemble(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, err), e.Close())
 	}
+	e.assembleUndo()
 	return e, nil
 }
 
@@ -196,7 +199,7 @@ func (e *Engine) assemble() {
 		PurgeLimit: o.Compaction.PurgeLimit, Horizon: o.Compaction.Horizon, Scheduler: o.Scheduler, Cold: e.waits.Cold,
 	})
 	e.transfers = transfer.New(e.root, e.tables, transfer.Host{
-		Apply: e.Apply, SyncLog: e.syncLog, Flush: e.Flush, Bringing: e.bringing, UnlessTruncated: e.unlessTruncated, Steady: e.steady, MemoryBytes: e.MemoryBytes,
+		Apply: e.Apply, SyncLog: e.syncLog, Flush: e.Flush, Bringing: e.bringing, UnlessTruncated: e.unlessTruncated, Steady: e.steady, MemoryBytes: e.OwedBytes,
 		RebuildIndexes: e.rebuildIndexes, Partitioner: o.Partitioner, ColumnIndexSize: o.ColumnIndexSize, Columns: &e.columns,
 	})
 	e.views = viewHost{tables: e.tables, reader: e.reader, opts: o, hooks: &e.hooks, route: e.route}
@@ -327,6 +330,9 @@ func (e *Engine) Close() error {
 	}
 	e.tables.Stop()
 	e.bg.Wait()
+	if e.undo != nil && e.ready.Load() {
+		e.undo.Close()
+	}
 	if e.manifest != nil {
 		if e.taking.Load() {
 			e.bg.Report(e.notices.Checkpoint(), "checkpoint of the change feeds")

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/undo"
 )
 
 // maintenance keeps the use of memory, commit log and disk within their limits: it freezes memtables, and throttles or refuses writes.
@@ -24,8 +25,9 @@ type maintenance struct {
 	log         *commitlog.Log
 	cache       *cache.Cache
 	throttle    *writeThrottle
-	disk        diskGuard // belongs to the maintenance loop
-	idle        idle      // belongs to the maintenance loop
+	undo        *undo.Keeper // may be nil
+	disk        diskGuard    // belongs to the maintenance loop
+	idle        idle         // belongs to the maintenance loop
 }
 
 // Pressed reports whether writes are throttled, because memtables fill faster than they are flushed, because the disk is

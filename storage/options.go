@@ -25,6 +25,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/savedcache"
+	"github.com/helenusdb/helenus/storage/undo"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -105,6 +106,7 @@ type Options struct {
 	// CDC configures change data capture; nil turns it off. If CDC.Dir is "", the changes go to cdc_raw in the engine's folder.
 	CDC   *cdc.Options
 	Feeds FeedOptions
+	Undo  undo.Options
 	// Essential is the id of a small table that accepts writes even on a full disk, because freeing space requires writing to it. It does
 	// not wait for memory either. If the commit log has no room, its writes become durable with Sync, a flush, or the next logged write.
 	Essential schema.UUID
@@ -138,6 +140,8 @@ type Options struct {
 
 	tiny   bool // see withTinyBudget
 	scaled scaledDisk
+	// manualUndo leaves it to a test to take, save and trim the marks of the undo window.
+	manualUndo bool
 	// maxDerived, unless 0, replaces the constant of that name in tests.
 	maxDerived int
 }

@@ -17,6 +17,9 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 	e.change.Lock()
 	defer e.change.Unlock()
 	e.checkpointChanges(s)
+	if e.undo != nil {
+		e.undo.SetSchema(s)
+	}
 	next := *e.tables.All()
 	changed := map[*table.Store]*schema.Table{}
 	var fresh, arrived, dropped []*table.Store

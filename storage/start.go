@@ -64,6 +64,9 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		e.counterIDs.Start(e.log.LastSequence(), func(id schema.UUID) bool { return e.tables.Get(id) != nil })
 		e.bg.Report(e.runs.NoteTruncation(e.manifest), "record of the last truncation")
 		e.noteSchema(s, nil)
+		if err := e.startUndo(&stats); err != nil {
+			return stats, err
+		}
 		e.log.Start()
 		e.replayed.Store(0)
 		_, released := e.manifest.Log()
@@ -110,6 +113,9 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		e.indexer.Check(st)
 	}
 	err := e.findWaitingWrites(&stats)
+	if err == nil && e.undo != nil && !e.opts.manualUndo {
+		e.undo.Run()
+	}
 	return stats, err
 }
 

@@ -417,7 +417,7 @@ var allowedImports = map[string]string{
 		"storage/counterid storage/folder storage/format storage/index/legacy storage/index/legacy/pruning storage/index/sai/build " +
 		"storage/internal/background storage/internal/cache storage/internal/intent storage/internal/materialized storage/manifest storage/merge " +
 		"storage/notice storage/reading storage/request storage/row storage/sampler storage/savedcache storage/smallfile storage/snapshot " +
-		"storage/sstable storage/table storage/transfer storage/vfs storage/viewdiff",
+		"storage/sstable storage/table storage/transfer storage/undo storage/vfs storage/viewdiff",
 	"storage/answer": "cql/schema cql/token storage/merge storage/request storage/row",
 	"storage/archive": "cql/schema storage/commitlog storage/crypt storage/format storage/internal/background storage/notice " +
 		"storage/request storage/row storage/vfs",
@@ -482,6 +482,8 @@ var allowedImports = map[string]string{
 		"storage/internal/memtable storage/manifest storage/merge storage/request storage/row storage/sstable storage/vfs",
 	"storage/transfer": "cql/schema cql/token storage/commitlog storage/disks storage/folder storage/manifest storage/merge " +
 		"storage/request storage/row storage/sstable storage/table storage/vfs",
+	"storage/undo": "cql/schema cql/token storage/commitlog storage/folder storage/internal/memtable storage/request storage/row " +
+		"storage/sstable storage/table storage/vfs",
 	"storage/vfs": "",
 }
 

@@ -89,6 +89,8 @@ type Log struct {
 	fs   vfs.FS
 	dir  string
 	opts Options
+	// onRelease is nil, or the callback of OnRelease.
+	onRelease func(name string, first, last uint64)
 
 	mu   sync.Mutex // guards the rest
 	room sync.Cond  // signalled when buffered decreases or err is set

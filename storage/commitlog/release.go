@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
 )
 
 // segmentInfo describes a closed segment: its first sequence number and its size on disk.
@@ -95,16 +96,16 @@ func (l *Log) Release(seq uint64) error {
 	defer l.releasing.Unlock()
 	l.mu.Lock()
 	n := l.releasableLocked(seq)
-	ids := make([]uint64, n)
-	for i := range ids {
-		ids[i] = l.closed[i].id
+	gone, lasts := slices.Clone(l.closed[:n]), make([]uint64, n)
+	for i := range lasts {
+		lasts[i] = l.lastLocked(i)
 	}
 	l.mu.Unlock()
 	if n == 0 {
 		return nil
 	}
-	for i, id := range ids {
-		if err := l.fs.Remove(path.Join(l.dir, segmentName(id))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	for i, s := range gone {
+		if err := l.removeReleased(s.id, s.first, lasts[i]); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			l.forget(i)
 			return err
 		}
@@ -118,4 +119,44 @@ func (l *Log) forget(n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closed = append([]segmentInfo(nil), l.closed[n:]...)
+}
+
+// OnRelease sets a callback that gets each released segment before it is deleted, with the numbers of its first and last record. The
+// callback may get a segment twice. Call OnRelease before ReplayInto.
+func (l *Log) OnRelease(f func(name string, first, last uint64)) { l.onRelease = f }
+
+func (l *Log) removeReleased(id, first, last uint64) error {
+	name := path.Join(l.dir, segmentName(id))
+	if l.onRelease != nil {
+		l.onRelease(name, first, last)
+	}
+	return l.fs.Remove(name)
+}
+
+// Oldest returns the number of the oldest record that is not released. In an empty log, it is that of the next record.
+func (l *Log) Oldest() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case len(l.closed) > 0:
+		return l.closed[0].first
+	case l.open:
+		return l.first
+	}
+	return l.seq
+}
+
+// SegmentOf returns the path of the segment that has a record. It returns false if the record is released.
+func (l *Log) SegmentOf(seq uint64) (name string, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open && l.first <= seq {
+		return path.Join(l.dir, segmentName(l.segment)), true
+	}
+	for _, s := range slices.Backward(l.closed) {
+		if s.first <= seq {
+			return path.Join(l.dir, segmentName(s.id)), true
+		}
+	}
+	return "", false
 }

@@ -140,7 +140,11 @@ func (l *Log) dropReleased(ids []uint64) ([]uint64, error) {
 		if err != nil || !ok || first > l.opts.Released+1 {
 			return ids, err
 		}
-		if err := l.fs.Remove(path.Join(l.dir, segmentName(ids[0]))); err != nil {
+		own, ok, _ := l.header(ids[0]) // a released segment need not be readable
+		if !ok {
+			own = first
+		}
+		if err := l.removeReleased(ids[0], own, first-1); err != nil {
 			return ids, err
 		}
 		ids = ids[1:]

@@ -115,7 +115,7 @@ func (f *Folder) Discard(list []manifest.Written) error {
 func (f *Folder) unusedName(original sstable.Descriptor) sstable.Descriptor {
 	for d := original; ; {
 		d.ID = strconv.FormatUint(f.nextGeneration(), 10)
-		if _, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData))); err != nil && d != original {
+		if _, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData))); err != nil && d != original && !f.historyKnows(d) {
 			return d
 		}
 	}

@@ -122,13 +122,14 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 			f.root.Manifest.Forget(f.ID, d)
 		case complete && !f.OfIndex && spare && replaced && len(t.Live) > 0:
 			spared = append(spared, d)
-		case f.OfIndex || !f.mayBeCopy(d) || f.keepDoubtful(d, stats):
+		case f.OfIndex || !f.mayBeCopy(d) || f.isInHistory(d) || f.keepDoubtful(d, stats):
 			void = append(void, d)
 		default: // the files stay where they are, and the manifest still lists them as removed
 			delete(here, d)
 		}
 	}
 	if slices.ContainsFunc(void, func(d sstable.Descriptor) bool { return here[d] }) {
+		f.root.OfferToHistory(f.Dir, void)
 		if err := RemoveSSTables(f.root.FS, f.Dir, void...); err != nil {
 			return nil, nil, err
 		}
@@ -154,7 +155,7 @@ func (f *Folder) survey(names []string) map[sstable.Descriptor]bool {
 		if prefix == "" || len(n) <= len(prefix) || !strings.HasPrefix(n, prefix) {
 			d, component, err := sstable.ParseFile(n)
 			if err != nil {
-				f.Tidy = f.Tidy && (n == SnapshotsDir || n == BackupsDir)
+				f.Tidy = f.Tidy && (n == SnapshotsDir || n == BackupsDir || n == UndoDir)
 				continue
 			}
 			prefix, live, here[d] = strings.TrimSuffix(n, component), f.root.Manifest.IsLive(f.ID, d), true

@@ -4,7 +4,9 @@ package folder
 
 import (
 	"errors"
+	"maps"
 	"path"
+	"slices"
 	"sync"
 	"time"
 
@@ -32,6 +34,7 @@ type Root struct {
 	OlderStart time.Time
 	Mode       format.Mode
 	Background *background.Group
+	History    History            // nil without an undo window
 	Manifest   *manifest.Manifest // set by Open
 	version    *format.Folder     // set by Open
 	ended      time.Time          // last write of the manifest before Open
@@ -146,8 +149,10 @@ func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UU
 				waiting[id] = true
 				return nil
 			}
+			entry := r.Manifest.Entry(id)
+			r.OfferToHistory(dir, slices.AppendSeq(slices.Collect(maps.Keys(entry.Live)), maps.Keys(entry.Dead)))
 			if save != nil {
-				if err := r.saveDropped(table, dir, r.Manifest.Entry(id), save); err != nil {
+				if err := r.saveDropped(table, dir, entry, save); err != nil {
 					return err
 				}
 			}

@@ -32,6 +32,7 @@ func (ts *Set) Empty(list []*Store, gone bool) error {
 	for i, s := range all {
 		old[i] = s.clear(fresh[i])
 		s.truncations.Add(1)
+		s.Revise()
 		s.ttl.longest.Store(0)
 	}
 	ts.gate.Unlock()

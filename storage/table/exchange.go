@@ -102,6 +102,7 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 		v.SSTables = sorted(next)
 	})
 	if adopted {
+		st.Revise()
 		ts.gate.Unlock()
 	}
 	ts.checkLive(st)

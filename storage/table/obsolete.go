@@ -93,6 +93,7 @@ func (o *obsoleteFiles) deleteIn(dir string, files []*File) error {
 		}
 		invariant.Check(!o.manifest.IsLive(f.store.ID, tables[i]) && f.refs.Load() == 0, "%s/%v is about to be deleted, but is live or read", dir, tables[i])
 	}
+	o.root.OfferToHistory(dir, tables)
 	var err error
 	if len(kept) > 0 {
 		err = folder.KeepSSTables(o.root.FS, dir, kept...)

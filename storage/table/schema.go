@@ -40,11 +40,13 @@ func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Stor
 	for st, t := range tables {
 		st.swap(changes[st])
 		st.table.Store(t)
+		st.Revise()
 		for _, x := range st.Current().Indexes {
 			x.Redefine(t)
 		}
 	}
 	ts.stores.Store(&next)
+	ts.revision.Add(1)
 	return indexes
 }
 

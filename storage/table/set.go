@@ -90,6 +90,7 @@ type Set struct {
 	stores   atomic.Pointer[Stores]
 	indexed  atomic.Pointer[Stores] // the stores of tables by the ids of their indexes
 	tick     atomic.Int64           // orders additions and removals of index entries
+	revision atomic.Uint64
 	busy     busyStores
 	flushes  flushQueue
 	obsolete obsoleteFiles

@@ -35,7 +35,7 @@ var nodeFiles = []string{
 	"commitlog-*.log", "changes-*.log", "*.hints", "keys.cache", "rows.cache", manifest.Name, manifest.RunName, "archived.journal",
 	"restored.journal", "compactions.journal", "checkpoint.journal", "queues.journal", "notices-*.journal", "waiting-*.journal", "history-*.journal",
 	"metadata.log.*", "init.pending", "init.progress", "decommission.done", "audit-*.log", "audit-*.jsonl", "queries-*.fql",
-	"last-copy.mark", "undelivered-*", "viewwrite-*.journal",
+	"last-copy.mark", "undelivered-*", "viewwrite-*.journal", "marks-*.journal",
 }
 
 // Folder is the content of a node's data directories before a start.
@@ -155,6 +155,8 @@ func (f *Folder) objection(name string, sstables map[listed]bool) string {
 	tableDir, table, rest := parts[1], parts[2], parts[3]
 	switch folders := strings.Split(rest, "/"); {
 	case kept.MatchString(rest), folders[0] == "staging": // a restore can be resumed from its staged files
+		return ""
+	case folders[0] == "undo": // the undo window deletes its files only after the start
 		return ""
 	case folders[0] == "snapshots" && len(folders) > 2:
 		if f.exists(smallfile.SnapshotManifest.Path(path.Join(tableDir, folders[0], folders[1]))) {

@@ -37,6 +37,7 @@ var kinds = withSmallFiles([]kind{
 	{name: "heartbeat", pattern: "node.heartbeat", ring: true, scene: loss},
 	{name: "repairs-paused", pattern: "repairs-paused", ring: true},
 	{name: "hints", pattern: "hints/*", ring: true},
+	{name: "undo-marks", pattern: "marks-*.journal", beyond: "only a copy of an earlier time depends on it; TestUndoModel in storage damages it"},
 	{name: "commitlog", pattern: "commitlog-*.log"},
 	{name: "archived", pattern: "archived.journal"},
 	{name: "manifest", pattern: "manifest.journal"},
