@@ -22,11 +22,13 @@ var relayedReports = []*Spec{
 	LargestPartitionsVerb.Spec, CheckTablesVerb.Spec, ClientStatsVerb.Spec, QueriesVerb.Spec, GetSSTablesVerb.Spec, RangeKeySampleVerb.Spec, ProfileLoadVerb.Spec,
 	ListSamplingVerb.Spec, EstimateCompressionVerb.Spec, EncryptionStatusVerb.Spec, GetAuditLogVerb.Spec, GetFullQueryLogVerb.Spec,
 	GetAuthCacheConfigVerb.Spec, CIDRFilteringStatsVerb.Spec, MigrationStatusVerb.Spec, LayoutVerb.Spec, SnapshotSSTablesVerb.Spec,
+	UndoPastVerb.Spec,
 }
 
 // relayedChanges are the other verbs that are relayed. None of them takes a node out of service, or changes the ring.
 var relayedChanges = []*Spec{
 	FlushVerb.Spec, SnapshotVerb.Spec, ClearSnapshotVerb.Spec, HoldSnapshotVerb.Spec, NoteBackupVerb.Spec, RestoreVerb.Spec, ImportVerb.Spec,
+	UndoCopyVerb.Spec,
 
 	SetSettingVerb.Spec, SetTimeoutVerb.Spec, SetCompactionThroughputVerb.Spec, SetConcurrentCompactorsVerb.Spec, SetStreamThroughputVerb.Spec,
 	SetCompactionThresholdVerb.Spec, SetGuardrailsConfigVerb.Spec, SetTraceProbabilityVerb.Spec, SetLoggingLevelVerb.Spec,

@@ -123,6 +123,7 @@ func (n *Node) AdminParts() admin.Parts {
 		}{n.Settings, n.Gossiper, n.Clients}),
 		admin.Timekeeper(n.Clocks),
 		admin.Tuner(n.Settings),
+		admin.Undoer(n.Tables),
 		admin.ViewChecker(struct {
 			*viewcheck.Checker
 			operations.Schemer

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/tables/truncation"
 	"github.com/helenusdb/helenus/cluster/tables/viewbuild"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
@@ -71,6 +72,8 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats
 	o.Compaction.Horizon = func() time.Time { return n.clock.Trusted().Add(clocksDiffer) }
 	o.Generation, o.Tuning, o.Essential = n.view.Metadata().Generation, n.settings, localdata.EventsID
 	o.Compaction.ExpiryLimit = func(t *schema.Table) int64 { return feed.ExpiryLimit(n.view.Metadata(), n.self.ID, t) }
+	o.Undo.Window, o.Undo.Now = n.settings.AtStart().Duration(tuning.UndoWindow), n.clock.Wall
+	o.Undo.Shares = tableops.UndoShares(n.view, n.gaps, n.self, n.opts.Partitioner)
 	o.Feeds.Feeds, o.Feeds.Epoch = feed.Queues(n.view.Metadata(), n.self), n.view.Metadata().Epoch
 	if n.folder != nil {
 		if err := n.markExternalFolders(); err != nil {

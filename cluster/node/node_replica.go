@@ -30,7 +30,7 @@ func (n *Node) connect() (err error) {
 		return n.replica, n.coord
 	}
 	hintOptions := n.opts.peers().Hints
-	hintOptions.Owed = n.engine.MemoryBytes
+	hintOptions.Owed = n.engine.OwedBytes
 	n.Hints = hintpart.New(hintpart.Options{
 		Self: n.self, Cluster: n.view, Net: n.net, Peers: n.peers, Clock: n.clock, Settings: n.settings,
 		Folder: n.folder, LastRan: n.lastRan, Sender: sender, FS: n.opts.FS, HintsDir: n.opts.hintsDir(),

@@ -59,6 +59,8 @@ type Vitals struct {
 	Encryption Encryption `json:"encryption,omitzero"`
 	// BackupAge is the age in seconds of the last complete backup. It is nil if the node knows of none.
 	BackupAge *int64 `json:"backup_age,omitempty"`
+	// Undo is left out if the node has no undo window.
+	Undo Undo `json:"undo,omitzero"`
 	// Hints is the size of the hints that the node stores for other nodes.
 	Hints int64 `json:"hints"`
 

@@ -27,7 +27,7 @@ const importedAnywhere = "cql/errorcount cql/tuning cql/unsynced internal/backof
 var allowedImports = map[string]string{
 	".": "cluster/admin cluster/instance cluster/instance/config cluster/instance/keysource cluster/operations storage/vfs",
 
-	"cluster/admin":         "cluster/operations cql cql/audit cql/certs cql/schema cql/statements storage/cdc",
+	"cluster/admin":         "cluster/operations cql cql/audit cql/certs cql/schema cql/statements cql/token storage/cdc storage/undo",
 	"cluster/admin/history": "cql cql/statements storage/smallfile storage/vfs",
 	"cluster/admin/report": "cluster/admin cluster/admin/history cluster/antientropy/tableevents cluster/internal/internode " +
 		"cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs cluster/internal/ringview cluster/messaging " +
@@ -199,7 +199,8 @@ var allowedImports = map[string]string{
 	"cluster/operations/metrics": "cluster/operations cql/schema internal/latency storage/table",
 	"cluster/operations/system": "cluster/operations cluster/peers/gossip cql cql/schema cql/statements cql/token cql/types " +
 		"storage/compaction storage/index/sai storage/request storage/row",
-	"cluster/tables/tableops": "cluster/antientropy/refill cluster/antientropy/refill/refillpart cluster/antientropy/repair/repairpart " +
+	"cluster/tables/tableops": "cluster/operations/metrics storage/undo " +
+		"cluster/antientropy/refill cluster/antientropy/refill/refillpart cluster/antientropy/repair/repairpart " +
 		"cluster/antientropy/tableevents cluster/feed cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +
 		"cluster/internal/ringview cluster/metadata cluster/migration/foreign cluster/operations cluster/operations/checkup " +
 		"cluster/peers/clock cluster/peers/gossip/gossippart cluster/requests/coordinator cluster/requests/migrationbar " +
@@ -244,7 +245,7 @@ var allowedImports = map[string]string{
 		"cmd/helenus/internal/testservercmd cmd/helenus/internal/tokenscmd cql storage/format",
 	"cmd/helenus/backup": "cluster/admin cluster/migration/foreign cluster/operations cluster/operations/system cluster/ring " +
 		"cmd/helenus/backup/objectstore cmd/helenus/nodetool cql cql/auth cql/schema cql/token cql/types internal/progressbar " +
-		"storage/compaction storage/crypt storage/folder storage/merge storage/row storage/sstable storage/vfs",
+		"storage/compaction storage/crypt storage/folder storage/merge storage/row storage/sstable storage/undo storage/vfs",
 	"cmd/helenus/backup/objectstore": "cmd/helenus/internal/awskeys storage/vfs",
 	"cmd/helenus/fql":                "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/awskeys":   "",
@@ -276,7 +277,8 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/cqlshcmd":   "cmd/helenus/internal/cli cmd/helenus/internal/cqlsh",
 	"cmd/helenus/internal/decryptcmd": "cmd/helenus/internal/cli cmd/helenus/internal/keyflags storage/vfs",
 	"cmd/helenus/internal/democmd": "cluster/admin cluster/instance cluster/instance/config cluster/instance/localring cmd/helenus/internal/cli " +
-		"cmd/helenus/internal/cqlsh cmd/helenus/internal/image cmd/helenus/internal/startcmd cql cql/client cql/wire storage/vfs",
+		"cmd/helenus/internal/backupcmd cmd/helenus/internal/bulkcmd cmd/helenus/internal/cqlsh cmd/helenus/internal/image " +
+		"cmd/helenus/internal/startcmd cql cql/client cql/wire storage/undo storage/vfs",
 	"cmd/helenus/internal/diagnosecmd": "cluster/admin cluster/instance/insight cmd/helenus/backup cmd/helenus/internal/cli " +
 		"cmd/helenus/internal/connect cmd/helenus/internal/keyflags cmd/helenus/nodetool storage/crypt storage/vfs",
 	"cmd/helenus/internal/feedcmd": "cluster/admin cluster/operations cmd/helenus/backup cmd/helenus/internal/cli " +
@@ -309,7 +311,7 @@ var allowedImports = map[string]string{
 		"cql/schema internal/progressbar",
 	"cmd/helenus/internal/sstablecmd": "cluster/instance cluster/instance/config cluster/node cmd/helenus/internal/cli " +
 		"cmd/helenus/internal/connect cmd/helenus/internal/image cmd/helenus/internal/keyflags cmd/helenus/internal/startcmd cmd/helenus/loader " +
-		"cmd/helenus/nodetool cql cql/schema internal/progressbar storage/crypt storage/disks storage/format storage/manifest storage/offline " +
+		"cmd/helenus/nodetool cql cql/schema internal/progressbar storage/crypt storage/disks storage/format storage/folder storage/manifest storage/offline " +
 		"storage/request storage/sstable storage/vfs",
 	"cmd/helenus/internal/startcmd": "cluster/admin cluster/instance cluster/instance/config cluster/instance/logqueue " +
 		"cluster/instance/protections cluster/metadata cmd/helenus/internal/cli cmd/helenus/internal/firststart cmd/helenus/internal/image " +

@@ -21,6 +21,11 @@ var (
 		Name: "auto_snapshot_ttl", Kind: Duration, Fixed: true,
 		Help: "How long the automatic snapshot of a dropped or truncated table is kept. By default for ever.",
 	})
+	UndoWindow = declare(Setting{
+		Name: "undo_window", Kind: Duration, Fixed: true,
+		Help: "How far back `helenus restore --at` can [copy a table](recovery.md#i-ran-the-wrong-statement), such as `24h`. Deleted " +
+			"values stay on the disk for that long. By default it is off. Set the same value on all nodes.",
+	})
 	MaterializedViews = declare(Setting{
 		Name: "materialized_views_enabled", Old: "enable_materialized_views", Kind: Truth, Fixed: true,
 		Help: "Allow `CREATE MATERIALIZED VIEW`.",

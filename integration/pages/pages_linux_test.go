@@ -127,6 +127,8 @@ func runPage(t *testing.T, page string) {
 		// The shipped program ignores harness.RoomyDisk, and its checkup would fail on a machine whose disk is nearly full.
 		r.run(`mount -t tmpfs none "$PWD"`, "")
 		t.Chdir(strings.TrimSpace(r.run("pwd", "")))
+	case "recovery.md":
+		text = r.undoMistake(text)
 	case "troubleshooting.md":
 		defer r.troubles(text)
 	}

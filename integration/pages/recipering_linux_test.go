@@ -160,6 +160,8 @@ var needsNoRing = regexp.MustCompile(strings.Join([]string{
 	// These start a first or a single node, or are for a cluster of one node. TestPages runs them.
 	`^(HELENUS_SUPERUSER_PASSWORD=\S+ )?helenus start($| --(port|listen-address|cluster-name|data-dir|memory-limit|internode-address 10.0.0.1) )`,
 	`^helenus import `, `'replication_factor': 1}$`,
+	// These belong to the recipe for a wrong statement, which TestPages runs.
+	`\$START|wrong\.jsonl|WRITETIME|^helenus (demo|diff|revert)$|^nodetool topqueries `,
 	// These are only mentioned, and other pages have their steps.
 	`^nodetool (compact|drain)$`, `^helenus (sstable load|migrate mirror)$`,
 }, "|"))

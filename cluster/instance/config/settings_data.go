@@ -67,6 +67,7 @@ var dataSettings = section{"Data and commit log", []setting{
 			"oldest captured changes are dropped."),
 	tuned(tuning.AutoSnapshot),
 	tuned(tuning.AutoSnapshotTTL),
+	tuned(tuning.UndoWindow),
 	tuned(tuning.SnapshotLinks),
 	tuned(tuning.IncrementalBackups),
 }}

@@ -95,6 +95,9 @@ type Facts struct {
 	// with enough memory.
 	MemoryRaise int64 `json:"memory_raise,omitempty"`
 
+	// Undo is zero if the node has no undo window.
+	Undo operations.Undo `json:"undo,omitzero"`
+
 	// Refills describes the rows that the node has lost.
 	Refills Refills `json:"refills,omitzero"`
 
@@ -138,6 +141,7 @@ var checks = []struct {
 	{encryptionCheck, "All files are encrypted, and so is the traffic between nodes.", true, encryption},
 	{"start", "The settings, keys, certificates and secret files would let each node start now.", true, starts},
 	{backupCheck, "The last complete backup is recent.", false, backups},
+	{undoCheck, "All nodes have an undo window, and room for it.", true, undoWindows},
 	{"roles", "The roles have enough replicas.", false, roleReplicas},
 	{"replication", "The keyspaces have enough replicas, and nodes for them.", false, dataReplicas},
 	{owedCheck, "All rows have reached their owners.", false, owedRows},
@@ -174,6 +178,12 @@ func Judge(c *Cluster) operations.Checkup {
 	for _, check := range checks {
 		if check.name == encryptionCheck && !usesEncryption(c) || check.name == feedsCheck && len(c.Feeds) == 0 {
 			continue
+		}
+		if check.name == undoCheck {
+			if !usesUndo(c) {
+				continue
+			}
+			check.goal += undoReach(c)
 		}
 		found := check.find(c)
 		if len(found) == 0 && slices.Contains(occasional, check.name) {

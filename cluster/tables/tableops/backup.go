@@ -87,10 +87,13 @@ func (ops *Service) addDebts(l *operations.Layout, s *ringview.State) {
 
 // ownRanges returns the token ranges whose reads this node serves.
 func (ops *Service) ownRanges(p *ring.Placement) token.Ranges {
-	by := ops.opts.Partitioner
+	return rangesOf(p, ops.opts.Self.ID, ops.opts.Partitioner)
+}
+
+func rangesOf(p *ring.Placement, host schema.UUID, by token.Partitioner) token.Ranges {
 	var own []token.Range
 	for _, s := range p.Spans() {
-		if r := s.Range(by); r.Start != r.End && ring.Has(s.Replicas, ops.opts.Self.ID) { // equal ends would mean the whole ring
+		if r := s.Range(by); r.Start != r.End && ring.Has(s.Replicas, host) { // equal ends would mean the whole ring
 			own = append(own, r)
 		}
 	}

@@ -24,8 +24,9 @@ var leftoverKinds = map[folder.LeftoverKind]string{
 	folder.LeftAside: checkup.LeftAside, folder.LeftParcel: checkup.LeftParcel, folder.LeftCopied: checkup.LeftCopied, folder.LeftSnapshot: checkup.LeftSnapshot,
 }
 
-// AddFacts implements report.Checked. It lists the files that the node does not use.
+// AddFacts implements report.Checked. It lists the files that the node does not use, and describes the undo window.
 func (ops *Service) AddFacts(_ context.Context, _ time.Time, f *checkup.Facts) error {
+	f.Undo = ops.undoState()
 	all, _ := ops.opts.Engine.Transfers().Leftovers() // a folder that cannot be listed must not hide the other facts
 	for _, x := range all[:min(len(all), mostLeftovers)] {
 		dir, _ := ops.opts.FS.Abs(x.Dir)

@@ -309,7 +309,7 @@ func (p *play) judge(a, b *attempt) {
 // spared says why verbs that change something are no operation of the sweep.
 var spared = map[string]string{
 	"they only read": "layout checkup feeds encryptionstatus checktables estimatecompression rangekeysample getsstables migrationstatus clientstats getauditlog getfullquerylog listcidrgroups " +
-		"getcidrgroupsofip cidrfilteringstats getauthcacheconfig profile profileload largestpartitions listsampling stopsampling",
+		"getcidrgroupsofip cidrfilteringstats getauthcacheconfig profile profileload largestpartitions listsampling stopsampling undopast",
 	"they change a setting or a cache, and no table": "setcompactionthroughput enableautocompaction disableautocompaction setconcurrentcompactors " +
 		"setcompactionthreshold setstreamthroughput settimeout setlogginglevel setsetting setguardrailsconfig settraceprobability acceptclock " +
 		"invalidatekeycache invalidaterowcache enableauditlog disableauditlog enablefullquerylog disablefullquerylog resetfullquerylog " +
@@ -320,9 +320,10 @@ var spared = map[string]string{
 		"invalidatecredentialscache invalidatenetworkpermissionscache invalidatepermissionscache keepsuperusers createdrole",
 	"they concern files that belong to no table": "enablehandoff disablehandoff pausehandoff resumehandoff enablehintsfordc disablehintsfordc " +
 		"setmaxhintwindow sethintedhandoffthrottlekb truncatehints cdcrelease restorefeed",
-	"they reach tables only by plain writes":               "replaybatchlog migrationstep holdtransactions feedpull",
-	"their work on tables is that of the operation stream": "join resumebootstrap move cancelmove decommission removenode assassinate",
-	"it ends the process, as each case does with its kill": "stopdaemon",
+	"they reach tables only by plain writes":                        "replaybatchlog migrationstep holdtransactions feedpull",
+	"their work on tables is that of the operation stream":          "join resumebootstrap move cancelmove decommission removenode assassinate",
+	"they stage files for the operation restore, and set a comment": "undocopy undoend",
+	"it ends the process, as each case does with its kill":          "stopdaemon",
 }
 
 // TestPairsKnowAllVerbs fails for a new verb until it is an operation of the sweep, or is spared for a reason.

@@ -228,7 +228,8 @@ func RestoreCommand() *cobra.Command {
 	cmd.Long = cmd.Short + ". All nodes must be up.\n" +
 		"Missing keyspaces and tables are created. A table that exists must be empty, unless --merge is given. Roles and permissions\n" +
 		"are restored into another cluster that has no roles of its own, or with --roles. The cluster's superusers keep their passwords.\n" +
-		"Keep clients from writing to the restored tables until the end. After a failure, run the same command to continue." + storeHelp
+		"Keep clients from writing to the restored tables until the end. After a failure, run the same command to continue.\n\n" +
+		"With --at, --table and --as, and without STORE, it copies a table as it was at a time within the nodes' undo_window." + storeHelp
 	f.Add(cmd)
 	fs := cmd.Flags()
 	fs.StringVar(&name, "name", "", "name of the backup (default: the newest)")
@@ -243,5 +244,6 @@ func RestoreCommand() *cobra.Command {
 	fs.StringToIntVar(&o.Replication, "replication", nil, "replicas of the keyspaces that are created, DC=N,... (default: as in the backup)")
 	fs.BoolVar(&o.Merge, "merge", false, "allow tables that have data; the newer timestamp wins")
 	fs.StringVar(&o.TempDir, "temp-dir", "", "folder for the SSTables on their way (default: the system's)")
+	addAt(cmd, &f, func() (*backup.Excerpt, error) { return parseExcerpt(cmd, tables, nil, as) })
 	return cmd
 }

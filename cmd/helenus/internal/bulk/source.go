@@ -4,13 +4,16 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tablewatch"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
@@ -32,10 +35,13 @@ func openSource(ctx context.Context, s Server, name TableName) (_ *source, err e
 	if src.session, err = l.open(ctx); err != nil {
 		return nil, err
 	}
-	const query = "SELECT id, gc_grace_seconds FROM system_schema.tables WHERE keyspace_name = ? AND table_name = ?"
+	const query = "SELECT id, gc_grace_seconds, comment FROM system_schema.tables WHERE keyspace_name = ? AND table_name = ?"
 	rows, err := src.session.Lookup(ctx, query, name.Keyspace, name.Table)
 	if len(rows) > 0 {
 		src.id, src.grace = rows[0][0], rows[0][1]
+		if comment := string(rows[0][2]); strings.HasPrefix(comment, schema.IncompleteCopy+"Copy of ") {
+			err = errors.New("this copy is not complete: run its helenus restore again, with the time in the table's comment")
+		}
 	}
 	if err == nil {
 		src.table, err = l.readTable(ctx, src.session)

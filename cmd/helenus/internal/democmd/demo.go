@@ -79,6 +79,7 @@ type demo struct {
 	dir     string
 	console *demoConsole // nil if it is off
 	login   client.Options
+	written lastWrite
 }
 
 // checkDemoFolder returns an error unless dir is missing, is empty, or was created by an earlier demo.
@@ -135,6 +136,7 @@ func runDemo(ctx context.Context, f *demoFlags, in io.Reader, out io.Writer) (er
 	if err := d.fill(ctx); err != nil {
 		return fmt.Errorf("sample data: %w", err)
 	}
+	d.written.start = time.Now()
 	if cfg.Console {
 		if d.console, err = openDemoConsole(log); err != nil {
 			return fmt.Errorf("console: %w", err)
@@ -222,5 +224,5 @@ func (d *demo) greet(out io.Writer, version string, took time.Duration, settings
 	if len(settings) > 0 {
 		fmt.Fprintf(out, "Set:     %s\n", strings.Join(slices.Sorted(maps.Keys(settings)), ", "))
 	}
-	fmt.Fprintf(out, "Try:     kill 2 | revive 2 | add | remove 1 | status | help        (Ctrl-C ends the demo)\n")
+	fmt.Fprintf(out, "Try:     kill 2 | revive 2 | add | remove 1 | undo | status | help        (Ctrl-C ends the demo)\n")
 }

@@ -25,6 +25,7 @@ const demoHelp = `  kill N        end node N without a word to anybody, as when 
   slowdisk N    let each read, write and sync of node N's disk take a second
   slowlink N    let the messages of other nodes take a second to reach node N
   heal          let all nodes reach each other again, with quick disks and links
+  undo          take back your last INSERT, UPDATE, DELETE or TRUNCATE, from a copy of the table as it was before
   status        which nodes run, and whom each of them can reach
   quit          end the demo
 CQL and the commands of cqlsh go to the first node that runs: SELECT * FROM shop.items;
@@ -38,8 +39,9 @@ const demoPatience = time.Minute
 func (d *demo) obey(ctx context.Context, in io.Reader, out io.Writer) error {
 	host, port, _ := net.SplitHostPort(d.ring.Nodes[0].Address().String())
 	shell := cqlsh.Embedded{
-		Name: "demo", Connect: d.connect, Client: d.login, Host: host, Port: port, Words: strings.Fields("ADD HEAL KILL PARTITION REMOVE REVIVE SLOWDISK SLOWLINK STATUS"),
+		Name: "demo", Connect: d.connect, Client: d.login, Host: host, Port: port, Words: strings.Fields("ADD HEAL KILL PARTITION REMOVE REVIVE SLOWDISK SLOWLINK STATUS UNDO"),
 		Command: func(ctx context.Context, line string) bool {
+			d.noteLine(ctx, line)
 			words := strings.Fields(strings.ToLower(strings.ReplaceAll(line, ";", " ")))
 			if len(words) == 0 || cqlsh.BeginsStatement(line) && !slices.Equal(words, []string{"help"}) {
 				return false
@@ -84,6 +86,10 @@ func (d *demo) command(ctx context.Context, out io.Writer, words []string) {
 		fmt.Fprint(out, demoHelp)
 	case "status":
 		d.status(out)
+	case "undo":
+		if err := d.undo(ctx, out); err != nil {
+			fmt.Fprintln(out, err)
+		}
 	case "heal":
 		for _, x := range d.ring.Nodes {
 			x.Heal()

@@ -60,6 +60,9 @@ func readDemoSettings(out io.Writer) (demoSettings, error) {
 // apply changes the settings of one node.
 func (s demoSettings) apply(cfg *config.Config) error {
 	cfg.ClusterName = "Demo"
+	if _, err := cfg.Set("the demo", "undo_window", "1h"); err != nil {
+		return err
+	}
 	for _, name := range slices.Sorted(maps.Keys(s)) {
 		if _, err := cfg.Set(cli.EnvPrefix+strings.ToUpper(name), name, s[name]); err != nil {
 			return err

@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -88,7 +89,8 @@ func (p *partitionReport) walk(roots []string) (files []string, err error) {
 			if base := filepath.Base(name); err == nil && e.IsDir() && (base == "snapshots" && !p.snapshots || base == "backups" && !p.backups) {
 				return fs.SkipDir
 			}
-			if strings.HasSuffix(name, "-"+sstable.CompData) {
+			// The undo window keeps SSTables that the table no longer has.
+			if strings.HasSuffix(name, "-"+sstable.CompData) && filepath.Base(filepath.Dir(name)) != folder.UndoDir {
 				files = append(files, name)
 			}
 			return err

@@ -54,6 +54,7 @@ function NodeBox({ node, told, old }: { node: Member; told?: NodeVitals; old: bo
     "Free disk": vitals && (vitals.in_memory ? "in memory" : bytes(vitals.disk_free)),
     ...(vitals?.encryption && { Encryption: encryptionOf(vitals.encryption) }),
     ...(vitals?.backup_age !== undefined && { "Last backup": `${duration(vitals.backup_age)} ago` }),
+    ...(vitals?.undo && { "Undo reaches": `${duration(vitals.undo.reach)} back${vitals.undo.crowded ? ", cut by a full disk" : ""}` }),
     "Hints held": vitals && (vitals.hints ? <span class="busy">{bytes(vitals.hints)}</span> : "none"),
   };
   return (

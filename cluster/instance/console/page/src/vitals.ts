@@ -16,6 +16,7 @@ export interface Vitals {
   disk_free: number;
   encryption?: { key?: string; plain?: number; other_keys?: number };
   backup_age?: number;
+  undo?: { window: number; reach: number; crowded?: boolean };
   hints: number;
   reads: Requests;
   writes: Requests;
