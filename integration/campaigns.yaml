@@ -782,7 +782,7 @@ benchmarks:
     run: $GO -C integration run ./storagebench $BENCHFLAGS
 
   - name: undo
-    shows: The processor time of writes with and without an undo window, and a copy of ten million rows against a backup with its log.
+    shows: The CPU time of writes with and without an undo window, and a copy of ten million rows against a backup with its log.
     takes: minutes
     run: $GO test ./storage -run '^$' -bench BenchmarkUndo -benchtime 1x -timeout 1h
 

@@ -205,7 +205,7 @@ var allowedImports = map[string]string{
 		"cluster/internal/ringview cluster/metadata cluster/migration/foreign cluster/operations cluster/operations/checkup " +
 		"cluster/peers/clock cluster/peers/gossip/gossippart cluster/requests/coordinator cluster/requests/migrationbar " +
 		"cluster/requests/replica cluster/ring cluster/tables/atrest cluster/tables/schemachange cluster/tables/viewbuild " +
-		"cluster/topology/handover cluster/topology/membership cluster/topology/mover cql/schema cql/token storage storage/archive " +
+		"cluster/topology/handover cluster/topology/membership cluster/topology/mover cql cql/schema cql/token storage storage/archive " +
 		"storage/cdc storage/compaction storage/disks storage/folder storage/manifest storage/row storage/snapshot storage/sstable " +
 		"storage/table storage/transfer storage/vfs",
 	"cluster/tables/truncation": "cluster/internal/internode cluster/internal/lifetime cluster/internal/localdata cluster/internal/needs " +

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/undo"
@@ -24,7 +25,8 @@ func UndoShares(view *ringview.View, gaps *refill.Gaps, self *ring.Node, by toke
 		if s := view.State(); s != of {
 			of, byKeyspace = s, map[string]*undo.Share{}
 			for name, p := range s.Placements.All() {
-				if !schema.IsSystem(name) {
+				// During a live migration, some rows may be only in the origin.
+				if !schema.IsSystem(name) && !s.Meta.Migration.Moves(name) {
 					byKeyspace[name] = shareIn(p, self, by)
 				}
 			}
@@ -50,7 +52,7 @@ func shareIn(p *ring.Placement, self *ring.Node, by token.Partitioner) *undo.Sha
 		}
 		return ""
 	}
-	share := &undo.Share{Ranges: rangesOf(p, self.ID, by), Replicas: map[string]int{}, Group: group(self)}
+	share := &undo.Share{Ranges: rangesOf(p, self.ID, by).Without(owedRanges(p, by)), Replicas: map[string]int{}, Group: group(self)}
 	for _, s := range p.Spans() {
 		counts := map[string]int{}
 		for _, x := range s.Replicas {
@@ -59,6 +61,17 @@ func shareIn(p *ring.Placement, self *ring.Node, by token.Partitioner) *undo.Sha
 		}
 	}
 	return share
+}
+
+// owedRanges returns the token ranges whose replicas may still lack rows that a former replica owes them.
+func owedRanges(p *ring.Placement, by token.Partitioner) token.Ranges {
+	var owed []token.Range
+	for _, s := range p.ForRead(cql.Quorum).Spans() {
+		if r := s.Range(by); len(s.Debtors) > 0 && r.Start != r.End { // equal ends would mean the whole ring
+			owed = append(owed, r)
+		}
+	}
+	return token.Union(by, owed...)
 }
 
 // TablePast implements admin.Undoer.

@@ -25,12 +25,12 @@ import (
 
 // pastRig is a cluster with an undo window and the keyspace ks.
 type pastRig struct {
-	rig
+	*rig
 	copies int
 }
 
 func startPastRig(t *testing.T, nodes int) *pastRig {
-	r := &pastRig{rig: rig{Site: site.Start(t, nodes, "num_tokens: 4\nauto_repair: false\nundo_window: 1h\nmaterialized_views_enabled: true\ncql_dialect: '6.0'")}}
+	r := &pastRig{rig: &rig{Site: site.Start(t, nodes, "num_tokens: 4\nauto_repair: false\nundo_window: 1h\nmaterialized_views_enabled: true\ncql_dialect: '6.0'")}}
 	r.conn, r.admin = r.Login("cassandra"), fmt.Sprint(r.Nodes[0].Host(), ":", r.Nodes[0].AdminPort())
 	time.Sleep(5 * time.Second) // the nodes become voters
 	r.Run(r.conn, fmt.Sprintf("CREATE KEYSPACE ks WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': %d}", nodes))
@@ -320,5 +320,31 @@ func TestPastCopyOfSpecialTables(t *testing.T) {
 			}
 		}
 		r.refuses(r.copyAs("by_v", "none", at), "Views and system tables have none")
+	})
+}
+
+// TestPastCopyWhileRowsAreOwed checks that a node which has joined without its rows is no source until they have arrived.
+func TestPastCopyWhileRowsAreOwed(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		const rows = 40
+		r := &pastRig{rig: startRig(t, 1, "undo_window: 1h")}
+		r.Run(r.conn, keyspace("ks", 1), "CREATE TABLE ks.t (k int PRIMARY KEY, v bigint)")
+		for k := range rows {
+			r.Run(r.conn, fmt.Sprintf("INSERT INTO ks.t (k, v) VALUES (%d, 1)", k))
+		}
+		time.Sleep(2 * time.Second)
+		r.bare = true
+		_, err := r.Add(t.Context())
+		r.must(err)
+		time.Sleep(1200 * time.Millisecond) // the delivery begins two seconds after the join
+		owing := time.Now()
+		time.Sleep(time.Minute)
+		refusal := r.copyAs("t", "copy", owing)
+		if refusal == nil {
+			t.Fatalf("the copy has %d of %d rows", len(r.numbers("SELECT k, v FROM ks.copy")), rows)
+		}
+		if got := r.numbers("SELECT k, v FROM ks.%s", r.copyAt("t", r.nearest(refusal, "later"))); len(got) != rows {
+			t.Errorf("the copy of the time that the refusal names has %d of %d rows", len(got), rows)
+		}
 	})
 }
