@@ -94,7 +94,7 @@ var cassandraPackages = map[string]string{
 	"cql/server": "transport", "planner/session": "cql3", "planner/exec": "cql3", "storage": "db", "storage/commitlog": "db.commitlog",
 	"storage/compaction": "db.compaction", "storage/index/legacy": "index", "storage/sstable": "io.sstable",
 	"storage/archive": "db", "storage/internal/background": "db", "storage/folder": "db", "storage/index/sai/build": "db", "storage/manifest": "db",
-	"storage/counterid": "db", "storage/logfolder": "db.commitlog", "storage/offline": "db", "storage/stall": "db",
+	"storage/counterid": "db", "storage/logfolder": "db.commitlog", "storage/offline": "db", "storage/stall": "db", "storage/undo": "db",
 	"storage/notice": "db", "storage/reading": "db", "storage/savedcache": "db", "storage/snapshot": "db", "storage/table": "db", "storage/transfer": "db",
 }
 

@@ -30,5 +30,5 @@ func undoWindows(c *Cluster) []operations.Finding {
 		c.onNodes(func(f *Facts) bool { return f.Undo.Window == 0 }, "The undo window is off on %s, so copies of earlier times may be refused.",
 			"Set the same undo_window on all nodes, and restart them.", ""),
 		c.onNodes(func(f *Facts) bool { return f.Undo.Crowded }, "A lack of disk space has cut the undo window to less than half on %s.",
-			"Add disk space, or shorten undo_window.", ""))
+			"Add disk space, or shorten undo_window. This finding ends when the history has grown back to half of the window.", ""))
 }

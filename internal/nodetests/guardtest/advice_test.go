@@ -24,7 +24,7 @@ type situation struct {
 }
 
 func allSituations(vault string) []situation {
-	return slices.Concat(ringSituations, protectionSituations(vault), healthSituations, diskSituations, feedSituations)
+	return slices.Concat(ringSituations, protectionSituations(vault), healthSituations, diskSituations, feedSituations, undoSituations)
 }
 
 // TestAdviceLeadsToSafety obeys nodetool checkup until it calls the cluster safe. The cluster must then have all rows without one more node.
