@@ -37,6 +37,8 @@ type KeyUse struct {
 	// the files themselves where a folder must not be removed.
 	Copies  int      `json:"copies"`
 	Folders []string `json:"folders,omitempty"`
+	// Undo counts those of the copies that the undo window keeps. The node deletes them itself, so Folders leaves them out.
+	Undo int `json:"undo,omitempty"`
 }
 
 // Encryption is the state of a node's encryption at rest, as of the last count of its files. Nodes of different versions exchange this

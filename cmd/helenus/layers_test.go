@@ -186,7 +186,7 @@ var allowedImports = map[string]string{
 	"cluster/ring": "cql cql/schema cql/token",
 
 	"cluster/tables/atrest": "cluster/operations cluster/operations/checkup cluster/operations/metrics storage/crypt storage/disks " +
-		"storage/smallfile storage/vfs",
+		"storage/folder storage/smallfile storage/vfs",
 	"cluster/tables/rewind": "cluster/feed cluster/feed/feedpart cluster/internal/needs cluster/internal/ringview cluster/metadata " +
 		"cluster/tables/schemachange cluster/requests/coordinator cluster/requests/replica cluster/antientropy/tableevents " +
 		"cluster/tables/viewbuild cql/schema storage",

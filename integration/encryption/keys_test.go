@@ -86,11 +86,12 @@ func (v *transit) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestLostKey overwrites the only copy of a key under a node that has rows in SSTables, in a snapshot, in the audit log and in memory.
+// TestLostKey overwrites the only copy of a key under a node that has rows in SSTables, in a snapshot, in the audit log, in the undo window and
+// in memory.
 func TestLostKey(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.configure(s.files("node.key"), "audit_logging_options: {enabled: true}")
+	s.configure(s.files("node.key"), "audit_logging_options: {enabled: true}", "undo_window: 1h")
 	s.start()
 	s.write(20)
 	s.helenus("nodetool snapshot -t monday")
@@ -233,6 +234,29 @@ func TestRotationAfterRestore(t *testing.T) {
 	})
 	s.contains(fmt.Sprint(removed), "later-", "metadata.log.replaced")
 	s.configure(s.files("new.key"))
+	s.restart()
+}
+
+// TestRotationBesideUndoWindow checks that the operator is not told to remove the history, whose later part would be lost too.
+func TestRotationBesideUndoWindow(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.configure(s.files("node.key"), "undo_window: 1h")
+	s.start()
+	s.write(10)
+	s.helenus("nodetool snapshot -t undo shop")
+	s.restart()
+	s.configure(s.files("new.key", "node.key"), "undo_window: 1h")
+	s.helenus("nodetool reloadencryption")
+	s.helenus("nodetool reencrypt", "belong to the undo window", "snapshots/undo")
+	s.helenus("nodetool clearsnapshot --all")
+	if out := s.helenus("nodetool encryptionstatus", "undo_window: 0s"); strings.Contains(out, "Look in") {
+		t.Errorf("the history is taken for a copy:\n%s", out)
+	}
+	s.configure(s.files("new.key", "node.key"), "undo_window: 0s")
+	s.restart()
+	s.helenus("nodetool encryptionstatus", allHaveKey)
+	s.configure(s.files("new.key"), "undo_window: 1h")
 	s.restart()
 }
 

@@ -19,7 +19,8 @@ func encryption(c *Cluster) []operations.Finding {
 		c.onNodes(func(f *Facts) bool { return f.Encryption.Key == "" && !f.InMemory },
 			"New files are plain on %s, although other nodes encrypt theirs.", "Give each node a key in encryption_at_rest.", "nodetool --all-nodes reloadencryption"),
 		c.onNodes(func(f *Facts) bool { return f.Encryption.Plain > 0 },
-			"Some files are still plain on %s.", "Rewrite them, and remove the snapshots from before the encryption.", "nodetool --all-nodes reencrypt"),
+			"Some files are still plain on %s.", "Rewrite them. The command names the copies that it leaves, such as snapshots, and how to be rid of them.",
+			"nodetool --all-nodes reencrypt"),
 		c.onNodes(func(f *Facts) bool { return f.PlainTraffic },
 			"Rows can reach or leave %s unencrypted, on their way between nodes.", addSecret, ""),
 	)

@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/operations/metrics"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/disks"
+	"github.com/helenusdb/helenus/storage/folder"
 )
 
 // count says how many files each key has.
@@ -56,6 +57,9 @@ func (s *Service) count(ctx context.Context, keys *crypt.Keyring) (*count, error
 			c.lost.working = append(c.lost.working, f)
 		case f.Lost:
 			c.lost.copies = append(c.lost.copies, f)
+		case s.isInUndoWindow(f):
+			u.Copies++
+			u.Undo++
 		case place != "":
 			if u.Copies++; len(u.Folders) < maxPlaces && !slices.Contains(u.Folders, place) {
 				u.Folders = append(u.Folders, place)
@@ -80,6 +84,17 @@ func (s *Service) isWorkedWith(f crypt.Found) bool {
 		parts := strings.Split(below, "/") // the keyspace, the table, and the index if there is one
 		return within && (len(parts) == 2 || len(parts) == 3 && strings.HasPrefix(parts[2], "."))
 	})
+}
+
+// isInUndoWindow reports whether a file lies in a folder of the undo window. Those are below the commit log's folder and the tables' folders.
+func (s *Service) isInUndoWindow(f crypt.Found) bool {
+	dir := path.Dir(f.Name)
+	if path.Base(dir) != folder.UndoDir || s.isWorkedWith(f) {
+		return false
+	}
+	parent := path.Dir(dir)
+	_, _, ofTable := folder.ParseTableDir(path.Base(parent))
+	return ofTable || slices.Contains(s.opts.WorkDirs, parent)
 }
 
 // placeOfCopy returns what an operator can remove to be rid of a copy, or "" if the file is no copy. That is the copy's folder, unless the

@@ -32,9 +32,12 @@ func (c *call) printEncryption(s operations.EncryptionStatus) {
 		if k.Lost {
 			c.printf("  This key is lost. Do not stop the node before they are rewritten.\n")
 		}
-		if k.Stale && k.Copies > 0 {
+		if k.Stale && k.Undo > 0 {
+			c.printf("  %d of them belong to the undo window, and go when they expire. To give them up now, start once with undo_window: 0s.\n", k.Undo)
+		}
+		if others := k.Copies - k.Undo; k.Stale && others > 0 {
 			shown := k.Folders[:min(len(k.Folders), shownPlaces)]
-			c.printf("  %d of them are snapshots or other copies, which stay as they are until you remove them. Look in %s\n", k.Copies, strings.Join(shown, ", "))
+			c.printf("  %d of them are snapshots or other copies, which stay as they are until you remove them. Look in %s\n", others, strings.Join(shown, ", "))
 			if len(shown) < len(k.Folders) {
 				c.printf("  nodetool encryptionstatus -F json names more of these places.\n")
 			}
