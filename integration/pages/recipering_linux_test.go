@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/internal/harness"
 )
 
-// ring is a cluster as docs/production.md starts it: three nodes in three racks, with logins and a secret. Machine N has the address
-// 127.0.0.N and the folder N.
+// ring is a cluster as docs/production.md starts it: three nodes in three racks, with logins, a secret and an undo window. Machine N has
+// the address 127.0.0.N and the folder N.
 type ring struct {
 	*reader
 	// manual is the text of the pages that have recipes.
@@ -55,14 +55,17 @@ func (r *ring) on(n int, line string) string {
 
 func (r *ring) login() string { return " -u cassandra -p " + r.password }
 
+// superuser returns the flags with which the commands of helenus log in.
+func (r *ring) superuser() string { return " -u cassandra --password " + r.password }
+
 func (r *ring) cql(statements string) string {
 	return r.run("cqlsh"+r.login(), "CONSISTENCY ALL;"+statements)
 }
 
 // usual returns the command that starts the node of a machine.
 func usual(n int) string {
-	return fmt.Sprintf("HELENUS_INTERNODE_SECRET_FILE=secret helenus start --data-dir %d/helenus-data --internode-address %[2]s --listen-address %[2]s "+
-		"--admin-address %[2]s --seeds 127.0.0.1,127.0.0.2 --rack zone-%[1]d", n, host(n))
+	return fmt.Sprintf("HELENUS_UNDO_WINDOW=1h HELENUS_INTERNODE_SECRET_FILE=secret helenus start --data-dir %d/helenus-data --internode-address %[2]s "+
+		"--listen-address %[2]s --admin-address %[2]s --seeds 127.0.0.1,127.0.0.2 --rack zone-%[1]d", n, host(n))
 }
 
 func (r *ring) up(n int, line string) {
@@ -86,7 +89,7 @@ func (r *ring) restart(n int, meanwhile string) {
 // load brings the rows of a data folder on a machine into the cluster.
 func (r *ring) load(n int, folder string) {
 	r.awaitUp()
-	r.on(n, r.recipe("helenus sstable load --nodes HOST FOLDER", "HOST", host(1), "FOLDER", folder)+" -u cassandra --password "+r.password)
+	r.on(n, r.recipe("helenus sstable load --nodes HOST FOLDER", "HOST", host(1), "FOLDER", folder)+r.superuser())
 }
 
 func (r *ring) must(err error) {
@@ -160,10 +163,8 @@ var needsNoRing = regexp.MustCompile(strings.Join([]string{
 	// These start a first or a single node, or are for a cluster of one node. TestPages runs them.
 	`^(HELENUS_SUPERUSER_PASSWORD=\S+ )?helenus start($| --(port|listen-address|cluster-name|data-dir|memory-limit|internode-address 10.0.0.1) )`,
 	`^helenus import `, `'replication_factor': 1}$`,
-	// These belong to the recipe for a wrong statement, which TestPages runs.
-	`\$START|wrong\.jsonl|WRITETIME|^helenus (demo|diff|revert)$|^nodetool topqueries `,
 	// These are only mentioned, and other pages have their steps.
-	`^nodetool (compact|drain)$`, `^helenus (sstable load|migrate mirror)$`,
+	`^nodetool (compact|drain)$`, `^helenus (sstable load|migrate mirror|demo)$`,
 }, "|"))
 
 func TestRecipesOnRing(t *testing.T) {

@@ -73,6 +73,8 @@ var recipes = []struct {
 	name string
 	run  func(*ring)
 }{
+	{"a wrong statement", (*ring).undoUpdate},
+	{"a dropped table from the undo window", (*ring).undoDrop},
 	{"a truncated table", func(r *ring) {
 		r.cql("TRUNCATE shop.orders;")
 		r.undo("truncated")
@@ -184,7 +186,7 @@ var recipes = []struct {
 		r.awaitRows("CONSISTENCY ALL;"+orders, ringRows-1)
 		r.cql("ALTER TABLE shop.orders WITH gc_grace_seconds = 864000;")
 		folder := regexp.MustCompile(`nodetool import shop orders (\S+)`).FindStringSubmatch(r.on(1, "nodetool checkup || true"))[1]
-		r.run("helenus sstable load -d "+host(1)+" -u cassandra --password "+r.password+" "+r.recipe("--target-table")+" found "+folder, "")
+		r.run("helenus sstable load -d "+host(1)+r.superuser()+" "+r.recipe("--target-table")+" found "+folder, "")
 		r.awaitRows("SELECT * FROM shop.found WHERE id = 7", 1)
 		r.on(3, r.recipe("nodetool import KEYSPACE TABLE FOLDER", "KEYSPACE TABLE", "shop orders", "FOLDER", folder))
 		r.on(3, r.recipe("nodetool repair KEYSPACE TABLE", "KEYSPACE TABLE", "shop orders"))
@@ -244,9 +246,9 @@ var recipes = []struct {
 		r.up(2, withKeys("{file: node.key}, "+r.recipe("plain")))
 		r.awaitUp()
 		r.awaitRows("CONSISTENCY ALL;"+orders, ringRows)
-		// The later recipes start the node without a key.
+		// The later recipes start the node without a key, so it gives up its encrypted history.
 		r.down(2, syscall.SIGTERM)
-		r.up(2, withKeys("plain, {file: node.key}"))
+		r.up(2, strings.Replace(withKeys("plain, {file: node.key}"), "WINDOW=1h", "WINDOW=0s", 1))
 		r.on(2, "nodetool reencrypt")
 		r.restart(2, "true")
 	}},
