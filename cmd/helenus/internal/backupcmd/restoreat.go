@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"os/signal"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/helenusdb/helenus/cmd/helenus/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
@@ -18,9 +20,17 @@ import (
 	"github.com/helenusdb/helenus/internal/progressbar"
 )
 
-// flagsOfBackups are the flags of helenus restore that have no meaning with --at.
-var flagsOfBackups = strings.Fields(`name keyspace once roles no-roles partial replication merge temp-dir jobs encrypt s3-endpoint s3-region
-	s3-virtual-host s3-sse s3-sse-kms-key azure-endpoint`)
+// refuseFlagsOfBackups returns an error if a flag was given that has no meaning with --at.
+func refuseFlagsOfBackups(cmd *cobra.Command) (err error) {
+	var access cobra.Command
+	new(connect.ClusterFlags).AddAccess(&access)
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if access.Flags().Lookup(f.Name) == nil && !slices.Contains([]string{"at", "table", "as"}, f.Name) {
+			err = fmt.Errorf("--%s does not go with --at", f.Name)
+		}
+	})
+	return err
+}
 
 // addAt gives helenus restore the flag --at, with which it takes a table from the undo windows of the nodes, and needs no store.
 func addAt(cmd *cobra.Command, f *connect.ClusterFlags, excerpt func() (*backup.Excerpt, error)) {
@@ -39,10 +49,8 @@ func addAt(cmd *cobra.Command, f *connect.ClusterFlags, excerpt func() (*backup.
 		if !cmd.Flags().Changed("at") {
 			return fromStore(cmd, args)
 		}
-		for _, name := range flagsOfBackups {
-			if cmd.Flags().Changed(name) {
-				return cli.Usage(cmd, fmt.Errorf("--%s does not go with --at", name))
-			}
+		if err := refuseFlagsOfBackups(cmd); err != nil {
+			return cli.Usage(cmd, err)
 		}
 		if !cmd.Flags().Changed("table") || !cmd.Flags().Changed("as") {
 			return cli.Usage(cmd, errors.New("--at needs --table and --as"))
