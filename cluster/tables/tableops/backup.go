@@ -91,13 +91,18 @@ func (ops *Service) ownRanges(p *ring.Placement) token.Ranges {
 }
 
 func rangesOf(p *ring.Placement, host schema.UUID, by token.Partitioner) token.Ranges {
-	var own []token.Range
+	return rangesWhere(p, by, func(s ring.Span) bool { return ring.Has(s.Replicas, host) })
+}
+
+// rangesWhere returns the ranges of those spans of a placement that meet a condition.
+func rangesWhere(p *ring.Placement, by token.Partitioner, wanted func(ring.Span) bool) token.Ranges {
+	var found []token.Range
 	for _, s := range p.Spans() {
-		if r := s.Range(by); r.Start != r.End && ring.Has(s.Replicas, host) { // equal ends would mean the whole ring
-			own = append(own, r)
+		if r := s.Range(by); r.Start != r.End && wanted(s) { // equal ends would mean the whole ring
+			found = append(found, r)
 		}
 	}
-	return token.Union(by, own...)
+	return token.Union(by, found...)
 }
 
 // spansOf converts token ranges to their form in the admin API.

@@ -65,13 +65,7 @@ func shareIn(p *ring.Placement, self *ring.Node, by token.Partitioner) *undo.Sha
 
 // owedRanges returns the token ranges whose replicas may still lack rows that a former replica owes them.
 func owedRanges(p *ring.Placement, by token.Partitioner) token.Ranges {
-	var owed []token.Range
-	for _, s := range p.ForRead(cql.Quorum).Spans() {
-		if r := s.Range(by); len(s.Debtors) > 0 && r.Start != r.End { // equal ends would mean the whole ring
-			owed = append(owed, r)
-		}
-	}
-	return token.Union(by, owed...)
+	return rangesWhere(p.ForRead(cql.Quorum), by, func(s ring.Span) bool { return len(s.Debtors) > 0 })
 }
 
 // TablePast implements admin.Undoer.

@@ -87,7 +87,7 @@ func (p *pastCopier) check(ctx context.Context) ([]schema.Change, error) {
 
 // define sets p.copy, and returns the changes that create it and its missing types.
 func (p *pastCopier) define(k *schema.Keyspace) (changes []schema.Change, err error) {
-	comment := fmt.Sprintf("%sCopy of %s as of %s", schema.IncompleteCopy, p.name(), timeText(p.at))
+	comment := fmt.Sprintf("%s%s as of %s", schema.IncompleteCopy+schema.PastCopy, p.name(), timeText(p.at))
 	p.copy = k.Tables.At(p.AsTable)
 	if p.copy != nil {
 		if p.copy.Options.Comment != comment {

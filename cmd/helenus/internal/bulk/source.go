@@ -39,7 +39,7 @@ func openSource(ctx context.Context, s Server, name TableName) (_ *source, err e
 	rows, err := src.session.Lookup(ctx, query, name.Keyspace, name.Table)
 	if len(rows) > 0 {
 		src.id, src.grace = rows[0][0], rows[0][1]
-		if comment := string(rows[0][2]); strings.HasPrefix(comment, schema.IncompleteCopy+"Copy of ") {
+		if comment := string(rows[0][2]); strings.HasPrefix(comment, schema.IncompleteCopy+schema.PastCopy) {
 			err = errors.New("this copy is not complete: run its helenus restore again, with the time in the table's comment")
 		}
 	}
