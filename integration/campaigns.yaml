@@ -637,13 +637,14 @@ benchmarks:
     run: $GO -C integration run ./bench -durable -seconds 3 $BENCHFLAGS "$HELENUS_BIN"
 
   - name: paired
-    shows: This version runs beside 0.3.0 in paired rounds, on one node and on three.
+    shows: This version runs beside 0.4.0 in paired rounds, on one node and on three.
     needs: git
     takes: minutes
-    make: guided .cache/helenus-40fd4248
+    make: build .cache/helenus-1e454242
+    env: HELENUS_COMMITLOG_SYNC=periodic # the default of 0.4.0
     run: |
       for ring in false true; do
-        $GO -C integration run ./bench -paired "$PWD/.cache/helenus-40fd4248" -ring=$ring -rounds 11 -seconds 1 $BENCHFLAGS "$HELENUS_BIN"
+        $GO -C integration run ./bench -paired "$PWD/.cache/helenus-1e454242" -ring=$ring -rounds 11 -seconds 1 $BENCHFLAGS "$HELENUS_BIN"
       done
 
   - name: light
@@ -660,11 +661,11 @@ benchmarks:
       done
 
   - name: rewrites
-    shows: This version, 0.3.0 and Cassandra compact the same SSTables. Flushes, streams, cleanups and repairs run beside 0.3.0.
+    shows: This version, 0.4.0 and Cassandra compact the same SSTables. Flushes, streams, cleanups and repairs run beside 0.4.0.
     needs: git, Java and Maven
     takes: 10 minutes
-    make: build .cache/helenus-40fd4248
-    run: $GO -C integration run ./bench -rewrites "$PWD/.cache/helenus-40fd4248" -rows 500000 $BENCHFLAGS "$HELENUS_BIN"
+    make: build .cache/helenus-1e454242
+    run: $GO -C integration run ./bench -rewrites "$PWD/.cache/helenus-1e454242" -rows 500000 $BENCHFLAGS "$HELENUS_BIN"
 
   - name: sizes
     shows: Reads and writes go to a table that fits the node's cache and to one that does not, beside a compaction.
@@ -690,8 +691,8 @@ benchmarks:
     shows: Three nodes serve a fixed rate through a compaction, a repair and a backup, with ten times the data that their caches hold.
     needs: Linux, git, Java and Maven
     takes: 70 minutes
-    make: guided .cache/helenus-40fd4248
-    run: $GO -C integration run ./bench -upkeep 20m -rate 1000 -caches 64 -before "$PWD/.cache/helenus-40fd4248" $BENCHFLAGS "$HELENUS_BIN"
+    make: build .cache/helenus-1e454242
+    run: $GO -C integration run ./bench -upkeep 20m -rate 1000 -caches 64 -before "$PWD/.cache/helenus-1e454242" $BENCHFLAGS "$HELENUS_BIN"
 
   - name: serial
     shows: A request has time that only one core can spend, on one node and on three. One connection runs on one core and on two.
@@ -754,12 +755,12 @@ benchmarks:
     run: for nodes in 1 3; do $GO -C integration run ./bench -transfers $nodes -seconds 5 -warmup $((30 + 30 * nodes)) $BENCHFLAGS "$HELENUS_BIN"; done
 
   - name: grow
-    shows: A ring doubles beside one of 0.3.0, a ring with 2 GiB gains a node beside one of Cassandra, and a stream has its speed measured.
+    shows: A ring doubles beside one of 0.4.0, a ring with 2 GiB gains a node beside one of Cassandra, and a stream has its speed measured.
     needs: git, Java and Maven
     takes: minutes
-    make: build .cache/helenus-40fd4248
+    make: build .cache/helenus-1e454242
     run: |
-      $GO -C integration run ./bench -grow 192 -double "$PWD/.cache/helenus-40fd4248" "$HELENUS_BIN"
+      $GO -C integration run ./bench -grow 192 -double "$PWD/.cache/helenus-1e454242" "$HELENUS_BIN"
       $GO -C integration run ./bench -grow 2048 "$HELENUS_BIN"
       $GO test ./cluster/topology/stream -run '^$' -bench Pull -benchtime 3x
 
