@@ -50,7 +50,7 @@ FROM scratch AS small
 COPY --from=build /roots/small /
 ENV PATH=/opt/cassandra/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin CASSANDRA_HOME=/opt/cassandra CASSANDRA_CONF=/etc/cassandra
 LABEL org.opencontainers.image.title="Helenus" org.opencontainers.image.source="https://github.com/helenusdb/helenus" \
-    org.opencontainers.image.version="0.4.0" \
+    org.opencontainers.image.version="0.5.0" \
     org.opencontainers.image.licenses="Apache-2.0 AND GPL-2.0-only AND GPL-3.0-or-later AND LGPL-2.1-or-later"
 # A user's own check inherits the start period, and cannot fail before that period has passed.
 HEALTHCHECK --interval=5s --timeout=10s --retries=3 --start-period=5m CMD ["/ready-probe.sh"]

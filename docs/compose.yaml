@@ -1,7 +1,7 @@
 # Three nodes. `docker compose up --wait` returns when all of them serve clients.
 # Clients need no login, unless your shell or the file .env sets CASSANDRA_PASSWORD for the role cassandra.
 x-node: &node
-  image: helenus:0.4.0
+  image: helenus:0.5.0
   environment:
     CASSANDRA_CLUSTER_NAME: Compose
     CASSANDRA_SEEDS: node1,node2

@@ -35,7 +35,7 @@ spec:
         fsGroup: 999
       containers:
         - name: cassandra
-          image: helenus:0.4.0
+          image: helenus:0.5.0
           ports:
             - name: internode
               containerPort: 7000

@@ -17,7 +17,7 @@ import (
 )
 
 // version is the release number. The commit is read from the build information instead.
-const version = "0.4.0"
+const version = "0.5.0"
 
 func versionCommand() *cobra.Command {
 	return &cobra.Command{

@@ -5,7 +5,7 @@
   <version>1</version>
   <properties><maven.compiler.release>11</maven.compiler.release></properties>
   <dependencies>
-    <dependency><groupId>io.github.helenusdb</groupId><artifactId>helenus</artifactId><version>0.4.0</version><scope>test</scope></dependency>
+    <dependency><groupId>io.github.helenusdb</groupId><artifactId>helenus</artifactId><version>0.5.0</version><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.14.4</version><scope>test</scope></dependency>
     <dependency><groupId>org.apache.cassandra</groupId><artifactId>java-driver-core</artifactId><version>4.19.0</version></dependency>
   </dependencies>

@@ -16,7 +16,7 @@ spec:
       securityContext: {fsGroup: 1001}
       containers:
         - name: cassandra
-          image: helenus:0.4.0
+          image: helenus:0.5.0
           securityContext: {runAsUser: 1001, runAsGroup: 1001, readOnlyRootFilesystem: true}
           command:
             - bash
