@@ -57,6 +57,8 @@ type decoder struct {
 	row        row.Row
 	u          unfiltered
 	sizes      rowSizes
+	// previousAt is the index in the window at which the last row of decoder.plain stores the size of the previous item.
+	previousAt int
 	// These fields describe the row that decoder.begin has started to decode. The fields "flags" and "ext" hold the row's flags and
 	// extended flags, and "end" is the position at which the row ends.
 	flags, ext byte

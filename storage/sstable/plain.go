@@ -43,7 +43,7 @@ const (
 // marker, and only cells of simple columns that neither expire nor are deleted.
 func (p *partition) plain() bool {
 	i := p.pos - p.w.base
-	if p.done || p.err != nil || !p.d.v.plain || p.check != nil || i < 0 || i >= int64(len(p.w.buf)) {
+	if p.done || p.err != nil || !p.d.v.plain || i < 0 || i >= int64(len(p.w.buf)) {
 		return false
 	}
 	n := p.d.plain(p.w.buf, int(i))
@@ -51,14 +51,18 @@ func (p *partition) plain() bool {
 		return false
 	}
 	p.d.u.position = p.pos
+	if p.check != nil && !p.check.acceptsPlain(p) {
+		return false
+	}
 	p.pos += int64(n)
 	return true
 }
 
 // peek decodes the partition's first row in advance, if the fast path (partition.plain) can decode that row. It also finds out whether
-// that row is the partition's only one.
+// that row is the partition's only one. It does nothing if the rows are checked, because that check has not begun yet.
 func (p *partition) peek() {
-	if p.ahead = p.plain(); !p.ahead {
+	p.ahead = p.check == nil && p.plain()
+	if !p.ahead {
 		return
 	}
 	if i := p.pos - p.w.base; i < int64(len(p.w.buf)) && p.w.buf[i]&flagEnd != 0 {
@@ -98,6 +102,7 @@ func (d *decoder) plain(b []byte, start int) int {
 		return 0
 	}
 	end := i + int(n)
+	d.previousAt = i
 	n, i = vint.At(b, i+vint.Size(b[i])) // the index skips the stored size of the previous item
 	r.Liveness = row.Liveness{Timestamp: int64(n) + d.head.MinTimestamp, Expiry: row.NoLocal}
 	columns := v.regular.list

@@ -2,6 +2,7 @@ package sstable
 
 import (
 	"bytes"
+	"cmp"
 	"hash/crc32"
 	"iter"
 	"slices"
@@ -29,11 +30,16 @@ func (r *Reader) VerifyUntil(stop func() error) error {
 	if err := r.verifyChecksums(); err != nil {
 		return err
 	}
-	c := &verifier{r: r, seen: newSeen(), stop: stop}
+	return r.Self().verifyRows(stop)
+}
+
+// verifyRows reads all rows, and compares them with the other components.
+func (v *Projection) verifyRows(stop func() error) error {
+	c := &verifier{r: v.r, self: v, seen: newSeen(), stop: stop}
 	if err := c.run(); err != nil {
 		return err
 	}
-	return c.seen.compare(r)
+	return c.seen.compare(v.r)
 }
 
 // maxDigest limits the size of Digest.crc32, which contains a number.
@@ -167,12 +173,12 @@ type verifier struct {
 	summary *samples
 	sample  int
 	n       int
+	// blocks is reused for each partition.
+	blocks blockVerifier
 }
 
 func (c *verifier) run() error {
-	r := c.r
-	v := r.Self()
-	c.self = v
+	r, v := c.r, c.self
 	var entries iter.Seq2[indexed, error]
 	indexName := r.desc.File(CompIndex)
 	switch x := r.index.(type) {
@@ -194,12 +200,17 @@ func (c *verifier) run() error {
 			return err
 		}
 	}
-	next, stop := iter.Pull2(entries)
-	defer stop()
 	s := v.scan(All())
 	s.p.check = &orderCheck{open: row.Live}
 	var first, last []byte
-	for p := s.next(); p != nil; p = s.next() {
+	for in, err := range entries {
+		p := s.next()
+		if err := cmp.Or(s.err, err); err != nil {
+			return err
+		}
+		if p == nil {
+			return corrupt(indexName, in.at, "an entry for a missing partition")
+		}
 		if err := c.stop(); err != nil {
 			return err
 		}
@@ -208,17 +219,11 @@ func (c *verifier) run() error {
 			first = slices.Clone(p.Key)
 		}
 		last = append(last[:0], p.Key...)
-		if k := r.hashed(p.Key); r.isOutside(&k) || filter != nil && !filter.mayContain(k.h1, k.h2) {
+		k := p.sought()
+		if r.isOutside(&k) || (filter != nil && !filter.mayContain(k.h1, k.h2)) {
 			return corrupt(r.desc.File(CompFilter), 0, "key %x is not in the filter", p.Key)
 		}
-		in, err, ok := next()
-		if err != nil {
-			return err
-		}
-		if !ok {
-			return corrupt(indexName, 0, "there is no entry for key %x", p.Key)
-		}
-		if err := c.entry(p, &in, indexName); err != nil {
+		if err := c.entry(p, &in, k.h2, indexName); err != nil {
 			return err
 		}
 		if err := c.partition(p, &in); err != nil {
@@ -226,20 +231,25 @@ func (c *verifier) run() error {
 		}
 		c.n++
 	}
+	if p := s.next(); p != nil {
+		return corrupt(indexName, 0, "there is no entry for key %x", p.Key)
+	}
 	if s.err != nil {
 		return s.err
-	}
-	if in, err, ok := next(); err != nil {
-		return err
-	} else if ok {
-		return corrupt(indexName, in.at, "an entry for a missing partition")
 	}
 	return c.ends(first, last)
 }
 
-// entry compares an index entry with its partition.
-func (c *verifier) entry(p *partition, in *indexed, name string) error {
-	_, h2 := hashKey(p.Key)
+// sought returns the partition's key with its hash and token. It hashes the key only if reading the partition has not.
+func (p *partition) sought() sought {
+	if !p.hashed {
+		return p.d.v.r.hashed(p.Key)
+	}
+	return sought{key: p.Key, tok: p.Token, h1: p.hash[0], h2: p.hash[1]}
+}
+
+// entry compares an index entry with its partition. h2 is the second half of the key's hash.
+func (c *verifier) entry(p *partition, in *indexed, h2 int64, name string) error {
 	switch {
 	case in.position != p.start:
 		return corrupt(name, in.at, "position %d for the partition at %d", in.position, p.start)
@@ -294,7 +304,11 @@ func (c *verifier) ends(first, last []byte) error {
 // partition reads the rows of a partition and compares them with its block index.
 func (c *verifier) partition(p *partition, in *indexed) error {
 	c.seen.head(p)
-	b := &blockVerifier{p: p, v: c.self, list: in.blocks, open: row.Live}
+	b := &c.blocks
+	b.list = in.blocks
+	if b.list != nil {
+		*b = blockVerifier{p: p, v: c.self, list: in.blocks, open: row.Live, kept: b.kept}
+	}
 	for u := p.next(); u != nil; u = p.next() {
 		if err := c.stop(); err != nil {
 			return err

@@ -3,8 +3,13 @@ package sstable
 import (
 	"bytes"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // TestGoldenVerify checks that Verify accepts the tables that Cassandra wrote.
@@ -59,5 +64,122 @@ func TestSpoilt(t *testing.T) {
 			t.Errorf("%s: %v", c, r.Spoilt())
 		}
 		r.Close()
+	}
+}
+
+// verdictOf verifies the rows of an SSTable with and without the fast path for plain rows, and returns the common result.
+func verdictOf(t *testing.T, fs vfs.FS, d Descriptor, spoil func(*Reader)) string {
+	r, err := Open(fs, "d", d)
+	if err != nil {
+		return err.Error()
+	}
+	defer r.Close()
+	spoil(r)
+	fast, ordinary, never := r.Self(), r.Self(), func() error { return nil }
+	ordinary.plain = false
+	got, want := fmt.Sprint(fast.verifyRows(never)), fmt.Sprint(ordinary.verifyRows(never))
+	if got != want {
+		t.Fatalf("the fast path says %q, the ordinary one %q", got, want)
+	}
+	return got
+}
+
+// TestPlainRowsHideNoDamage changes each byte of data that no checksum protects, and lastly gives a row the timestamp that means "none".
+func TestPlainRowsHideNoDamage(t *testing.T) {
+	fs, d := unprotectedRows(t)
+	name, verdicts := "d/"+d.File(CompData), ""
+	data, err := vfs.ReadFile(fs, name, 1<<20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	toggle := func(at int, bits byte) {
+		data[at] ^= bits
+		if err := vfs.ReplaceFile(fs, name, data); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for at := range data {
+		for _, bits := range []byte{1, 4, 0x80, ^data[at]} {
+			toggle(at, bits)
+			verdicts += verdictOf(t, fs, d, func(*Reader) {})
+			toggle(at, bits)
+		}
+	}
+	verdicts += verdictOf(t, fs, d, func(r *Reader) { r.stats.Header.MinTimestamp = row.NoTimestamp })
+	for _, want := range []string{"<nil>", "a row or marker is out of order", "wrong size of the previous item", "timestamp of a row that has none"} {
+		if !strings.Contains(verdicts, want) {
+			t.Errorf("no change has the result %q", want)
+		}
+	}
+}
+
+// TestVerifyCountsIndexEntries gives the index one entry too few, and one too many.
+func TestVerifyCountsIndexEntries(t *testing.T) {
+	fs, d := unprotectedRows(t)
+	name := "d/" + d.File(CompIndex)
+	index, err := vfs.ReadFile(fs, name, 1<<20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	second := bytes.LastIndex(index, []byte("key-")) - 2 // an entry begins with the length of its key
+	for want, changed := range map[string][]byte{"there is no entry": index[:second], "missing partition": slices.Concat(index, index[second:])} {
+		if err := vfs.ReplaceFile(fs, name, changed); err != nil {
+			t.Fatal(err)
+		}
+		if got := verdictOf(t, fs, d, func(*Reader) {}); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// unprotectedRows writes two partitions of three rows, without compression and checksums.
+func unprotectedRows(t *testing.T) (*vfs.Mem, Descriptor) {
+	fs, d := writeBenchRows(t, 2, 3, NoCompression)
+	for _, c := range []string{CompCRC, CompDigest, CompChecksums, CompTOC} {
+		if err := fs.Remove("d/" + d.File(c)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return fs, d
+}
+
+// writeBenchRows writes an SSTable of plain rows into the folder "d".
+func writeBenchRows(t testing.TB, partitions, rows int, how CompressionChoice) (*vfs.Mem, Descriptor) {
+	fs, d, all := newMem(t), Descriptor{"nb", "1", "big"}, benchPartition(rows)
+	w, err := NewWriter(fs, "d", d, WriterOptions{Table: benchTable(), Compression: how, Encoding: EncodingStats{1_760_000_000_000_000, epochSeconds, 0}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, k := range benchKeys(partitions) {
+		if err := w.Append(&row.Partition{Key: k.key, Token: k.token, Deletion: row.Live, Rows: &benchRows{rows: all.rows}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Finish(); err != nil {
+		t.Fatal(err)
+	}
+	return fs, d
+}
+
+// BenchmarkVerify verifies rows of about 150 bytes, in partitions with one row and with a thousand.
+func BenchmarkVerify(b *testing.B) {
+	const total = 200_000
+	for _, rows := range []int{1, 1000} {
+		b.Run(fmt.Sprint("rows=", rows), func(b *testing.B) {
+			fs, desc := writeBenchRows(b, total/rows, rows, TableCompression)
+			r, err := Open(fs, "d", desc)
+			if err != nil {
+				b.Fatal(err)
+			}
+			defer r.Close()
+			b.ReportAllocs()
+			report := cpu(b)
+			for b.Loop() {
+				if err := r.Verify(); err != nil {
+					b.Fatal(err)
+				}
+			}
+			report()
+		})
 	}
 }

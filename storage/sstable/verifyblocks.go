@@ -47,6 +47,7 @@ type blockVerifier struct {
 	until int64
 	open  row.Deletion
 	last  Bound // the previous row or marker
+	kept  keptValues
 }
 
 func (b *blockVerifier) fail(reason string) error {
@@ -83,8 +84,8 @@ func (b *blockVerifier) next(u *unfiltered) error {
 	if u.Row == nil {
 		b.open = u.Marker.Opened
 	}
-	b.last = Bound{bound.Kind, slices.Clone(bound.Values)}
-	cloneValues(b.last.Values)
+	b.kept.put(bound.Values)
+	b.last = Bound{bound.Kind, b.kept.values}
 	return nil
 }
 

@@ -240,7 +240,7 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 	}
 }
 
-// count adds a partition, or its next rows, to the totals of a range, and reports whether it has set a mark behind it. It sets p.Whole if
+// count adds a partition, or its next rows, to the totals of a range, and reports whether it has set a mark after it. It sets p.Whole if
 // it gives up the rest of the partition. The parameter "recent" says that the read has a Since timestamp, and "cut" that p ends an answer
 // which another must follow.
 func (x *surveyor) count(m *marker, p *answer.Summary, recent, cut bool) bool {
