@@ -319,6 +319,15 @@ func (r *Restrictions) KeyIN() bool {
 // Scans reports whether the statement reads a range of partitions without an index.
 func (r *Restrictions) Scans() bool { return r.KeyRange && !r.usesIndex && !r.near && !r.joins }
 
+// SeeksTerm reports whether the statement only looks up one value in a storage-attached index, in a range of partitions.
+func (r *Restrictions) SeeksTerm() bool {
+	if !r.KeyRange || !r.usesIndex || r.Index != nil || r.near || len(r.filters) != 1 {
+		return false
+	}
+	op := r.filters[0].op
+	return op == request.OpEQ || op == request.OpContains || op == request.OpContainsKey || op == request.OpMapEntry
+}
+
 // ClusteringIN reports whether a clustering column has an IN restriction that can have several values.
 func (r *Restrictions) ClusteringIN() bool {
 	return slices.ContainsFunc(r.clustering, func(x *restriction) bool { return x != nil && x.kind == isIN })

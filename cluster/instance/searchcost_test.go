@@ -133,3 +133,33 @@ func TestScoresOfEachRanking(t *testing.T) {
 		}
 	})
 }
+
+// TestSearchesOfChangingSize repeats one statement on one connection, with few and with many rows. Those with few run on the
+// connection's goroutine, and the others start again beside it.
+func TestSearchesOfChangingSize(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 1, "")
+		c := s.Login("")
+		s.Run(c, createKeyspace, "CREATE TABLE ks.t (k int PRIMARY KEY, tag int)", "CREATE INDEX ON ks.t (tag) USING 'sai'")
+		sizes, want := []int{1, 32, 0, 33, 3, 200}, map[int][]int{}
+		for _, tag := range sizes {
+			for i := range tag {
+				want[tag] = append(want[tag], 1000*tag+i)
+				s.Run(c, fmt.Sprintf("INSERT INTO ks.t (k, tag) VALUES (%d, %d)", 1000*tag+i, tag))
+			}
+		}
+		for round := range 40 {
+			if round == 20 {
+				s.Tool(0, "flush ks")
+			}
+			for _, tag := range sizes {
+				got := s.pagedInts(c, cql.One, int32(20+100*(round%2)), fmt.Sprint("SELECT k FROM ks.t WHERE tag = ", tag))
+				slices.Sort(got)
+				if !slices.Equal(got, want[tag]) {
+					t.Fatalf("round %d: the tag %d has the rows %v", round, tag, got)
+				}
+			}
+		}
+	})
+}

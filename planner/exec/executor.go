@@ -45,6 +45,8 @@ type Options struct {
 	ReadLimits *ReadLimits
 	// Task paces a SELECT beside the work of other clients. It may be nil.
 	Task *fair.Task
+	// IfLong is the request.Read.IfLong of a SELECT.
+	IfLong error
 	// Deadline limits the time of a page among tombstones. If it is nil, each page is filled, however long that takes.
 	Deadline Deadline
 	// Cores lets a range scan use idle processors. It is nil if the scan must stay on the calling goroutine.

@@ -306,7 +306,7 @@ func (s *selecting) prepareRead() (some bool, err error) {
 	p, w := s.plan, s.plan.Where
 	rd := &s.read
 	*rd = request.Read{Table: s.table, Columns: p.Columns, Reversed: p.Reversed, Now: s.env.Now, Distinct: p.Distinct, Scratch: &s.iterators,
-		Memory: s.env.Memory.Account(), Task: s.opts.Task, Cost: s.env.Cost, BypassCache: p.BypassCache, FixedNow: s.opts.FixedNow}
+		Memory: s.env.Memory.Account(), Task: s.opts.Task, Cost: s.env.Cost, BypassCache: p.BypassCache, FixedNow: s.opts.FixedNow, IfLong: s.opts.IfLong}
 	if s.filters, err = w.AppendFilters(s.filters[:0], s.env); err != nil {
 		return false, err
 	}

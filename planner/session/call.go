@@ -174,6 +174,7 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 	case k.r.Abandoned() && st.onlyReads():
 		k.finish(context.Canceled)
 	case k.interception != nil && k.intercepted(st):
+	case k.triesSearch(st, p.Consistency) && k.answeredSearch(st, prepared, p):
 	case k.h.heavy(st) || st.large.has(k.c):
 		k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerLarge(st, prepared, p)) })
 	case k.h.waits(st) || k.h.cold(st) || st.updatesViews() || k.h.o.SyncsWrites && st.readsSynced(p.Consistency):

@@ -106,7 +106,10 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 		return err
 	}
 	if _, selects := st.plan.Body.(*planner.SelectPlan); selects && !k.moved && k.trace == nil {
-		k.brief.steps.Store(0)
+		k.brief.steps.Store(smallSteps)
+		if k.opts.IfLong != nil {
+			k.brief.steps.Store(searchSteps)
+		}
 		ctx = &k.brief
 	}
 	if !k.deadline.IsZero() {

@@ -42,7 +42,7 @@ func (s *connSet) put(c *conn, is bool) {
 	}
 }
 
-// brief is the context of a read on its connection's goroutine. It ends after smallSteps calls of Err.
+// brief is the context of a read on its connection's goroutine. It ends once Err has used up its steps.
 type brief struct {
 	context.Context //nolint:containedctx // it is one
 	steps           atomic.Int32
@@ -50,7 +50,7 @@ type brief struct {
 
 // Err implements context.Context.
 func (b *brief) Err() error {
-	if b.steps.Add(1) > smallSteps {
+	if b.steps.Add(-1) < 0 {
 		return errTooLong
 	}
 	return nil

@@ -36,6 +36,8 @@ type statement struct {
 	shared bool
 	// large holds the connections on which the last execution was not small, and "long" those on which it has done much work.
 	large, long connSet
+	// broad holds the connections on which the last attempt at a small search has found too many rows.
+	broad connSet
 	// memory is the peak memory use, in bytes, of the statement's last execution as a long read. It is the estimate for the next
 	// execution.
 	memory atomic.Int64

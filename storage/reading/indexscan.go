@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"sync"
 
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/cost"
@@ -49,7 +50,7 @@ type indexScan struct {
 	sub    request.Read
 	keys   [1][]byte
 	slices []row.Slice
-	memory row.Scratch
+	memory *row.Scratch
 	// These are the index entries for the rows that the iterator s.part is reading. An entry is removed once it has been compared with its
 	// row.
 	group []index.Entry
@@ -57,7 +58,13 @@ type indexScan struct {
 	// is true once the scan has read a partition.
 	dead  int
 	begun bool
+	// These are the first buffers of "slices" and "group".
+	oneSlice [1]row.Slice
+	oneEntry [1]index.Entry
 }
+
+// partMemories keeps the memory for the iterators of indexScan.part from one scan to the next.
+var partMemories = sync.Pool{New: func() any { return new(row.Scratch) }}
 
 // spanOf returns the range of partitions that a read covers. For several keys, that is the whole ring.
 func spanOf(r *request.Read, p token.Partitioner) request.KeyRange {
@@ -72,7 +79,9 @@ func spanOf(r *request.Read, p token.Partitioner) request.KeyRange {
 }
 
 func (rd *Reader) newIndexScan(ctx context.Context, r *request.Read, st *table.Store, from candidates) *indexScan {
-	s := &indexScan{ctx: ctx, reader: rd, read: r, store: st, from: from, span: spanOf(r, rd.opts.Partitioner)}
+	s := row.New[indexScan](r.Scratch)
+	s.ctx, s.reader, s.read, s.store, s.from, s.span = ctx, rd, r, st, from, spanOf(r, rd.opts.Partitioner)
+	s.memory, s.slices, s.group = partMemories.Get().(*row.Scratch), s.oneSlice[:0], s.oneEntry[:0]
 	// A reversed read cannot match rows to entries, because they come in opposite orders.
 	if !r.Reversed {
 		s.classic, _ = from.(*classicRead)
@@ -158,7 +167,7 @@ func (s *indexScan) open() bool {
 	r := s.read
 	s.closePart()
 	s.keys[0], s.group = s.key, s.group[:0]
-	s.sub = request.Read{Table: r.Table, Keys: s.keys[:], Now: r.Now, Reversed: r.Reversed, Memory: r.Memory, Scratch: &s.memory, BypassCache: r.BypassCache, Cost: r.Cost}
+	s.sub = request.Read{Table: r.Table, Keys: s.keys[:], Now: r.Now, Reversed: r.Reversed, Memory: r.Memory, Scratch: s.memory, BypassCache: r.BypassCache, Cost: r.Cost}
 	if s.from.ofPartition() {
 		s.i++
 		s.sub.Slices, s.sub.Pause = r.Slices, r.Pause
@@ -268,6 +277,7 @@ func (s *indexScan) Close() {
 	s.closePart()
 	if s.from != nil {
 		s.from.close()
+		partMemories.Put(s.memory)
 	}
-	s.from, s.done, s.entries, s.i = nil, true, nil, 0
+	s.from, s.memory, s.done, s.entries, s.i = nil, nil, true, nil, 0
 }

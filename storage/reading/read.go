@@ -77,7 +77,9 @@ func (rd *Reader) Read(ctx context.Context, r *request.Read, st *table.Store) (r
 	}
 	var it row.Iterator
 	var err error
-	if r.Index != nil && r.Index.IsClassic() {
+	if r.IfLong != nil {
+		it, err = rd.readFew(ctx, r, st)
+	} else if r.Index != nil && r.Index.IsClassic() {
 		it, err = rd.readIndex(ctx, r, st)
 	} else if r.Nearest != nil || r.Indexed() {
 		it, err = rd.readAttached(ctx, r, st)

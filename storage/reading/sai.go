@@ -41,7 +41,7 @@ func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.S
 			r.Keys = [][]byte{}
 		}
 	}
-	a := &attachedRead{ctx: ctx, reader: rd, read: r, store: st}
+	a := rd.newAttached(ctx, r, st)
 	switch n := r.Nearest; {
 	case n != nil && sai.CanRank(r):
 		return a.best()
@@ -49,6 +49,34 @@ func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.S
 		return nil, cql.Invalidf("No index can rank the column %s for this read", n.Column.Name)
 	}
 	return a.matches(a.candidates())
+}
+
+func (rd *Reader) newAttached(ctx context.Context, r *request.Read, st *table.Store) *attachedRead {
+	a := row.New[attachedRead](r.Scratch)
+	a.ctx, a.reader, a.read, a.store = ctx, rd, r, st
+	return a
+}
+
+// These limits keep a read with request.Read.IfLong to about a tenth of a millisecond.
+const fewRows, fewSSTables = 32, 16
+
+// readFew serves a read that has request.Read.IfLong. It counts the entries of the index before it reads any row.
+func (rd *Reader) readFew(ctx context.Context, r *request.Read, st *table.Store) (row.Iterator, error) {
+	if r.Keys != nil || r.Index != nil || r.Nearest != nil || len(st.Current().SSTables) > fewSSTables {
+		return nil, r.IfLong
+	}
+	a := rd.newAttached(ctx, r, st)
+	if err := a.begin(); err != nil {
+		return nil, err
+	}
+	if !a.search.FindsAtMost(fewRows) {
+		return a.matches(nil, r.IfLong)
+	}
+	it, err := a.find()
+	if it == nil && err == nil {
+		err = r.IfLong
+	}
+	return a.matches(it, err)
 }
 
 // matches returns the live rows among the candidates that match the read's filter. If the candidates are nil, it tests all rows.
@@ -68,7 +96,7 @@ func (a *attachedRead) matches(it row.Iterator, err error) (row.Iterator, error)
 	default:
 		it = rd.counted(rd.ReadStore(ctx, r, st), r, TombstoneLimits{})
 	}
-	return request.Matching(row.LiveFilter(it, r.Table, r.Now), r, r.Filter), nil
+	return request.Matching(row.LiveFilterIn(r.Scratch, it, r.Table, r.Now), r, r.Filter), nil
 }
 
 // candidates returns the rows that an index finds, or nil.
@@ -117,11 +145,12 @@ func (a *attachedRead) find() (row.Iterator, error) {
 	if !a.search.Worthwhile() {
 		return nil, nil
 	}
-	first, err := a.search.Page(nil)
-	if errors.Is(err, sai.ErrUnusable) {
+	s := row.New[searched](r.Scratch)
+	s.attachedRead = a
+	if s.first, s.err = a.search.Page(s.room[:0]); errors.Is(s.err, sai.ErrUnusable) {
 		return nil, nil
 	}
-	return rd.newIndexScan(a.ctx, r, a.store, &searched{attachedRead: a, first: first, err: err}), nil
+	return rd.newIndexScan(a.ctx, r, a.store, s), nil
 }
 
 func isDamaged(f *sai.File) bool { return f.Damage() != nil }
@@ -202,6 +231,8 @@ type searched struct {
 	// page.
 	first []index.Entry
 	err   error
+	// room saves a search for few rows the allocation of its page.
+	room [4]index.Entry
 	// last is the last candidate that was handed out.
 	last index.Entry
 	// This is the fallback scan, which finds the remaining candidates by testing all rows. It is nil until the search meets a damaged

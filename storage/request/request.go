@@ -135,6 +135,9 @@ type Read struct {
 	Memory ram.Account
 	// Task, unless nil, paces the read, and tells its replicas for whom they work. AppendRead does not encode this field.
 	Task *fair.Task
+	// IfLong, unless nil, is the error that the storage engine returns at once, unless a storage-attached index finds few rows for the read.
+	// AppendRead does not encode it, and Clone does not copy it.
+	IfLong error
 	// Cost, unless nil, learns what the replicas have read. AppendRead does not encode this field.
 	Cost cost.Sink
 	// Tally is set if the read is one piece of a scan that is split for several cores. The read adds its rows and tombstones to the counts

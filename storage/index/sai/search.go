@@ -95,7 +95,8 @@ type Search struct {
 // NewSearch plans the index search for a read of a range or of one partition. The search takes over the references to index files that the
 // given Sources holds. The caller must call Close.
 func NewSearch(sources Sources, r *request.Read) *Search {
-	s := &Search{sources: sources, read: r, span: r.Range, paid: r.Memory.Tab()}
+	s := row.New[Search](r.Scratch)
+	s.sources, s.read, s.span, s.paid = sources, r, r.Range, r.Memory.Tab()
 	if r.Keys != nil {
 		b := request.KeyBound{Token: sources.Partitioner.Token(r.Keys[0]), Key: r.Keys[0], Inclusive: true}
 		s.span = request.KeyRange{Start: b, End: b}
@@ -238,6 +239,12 @@ func (s *Search) Worthwhile() bool {
 	default:
 		return s.expected() < float64(s.rows())*scanCost/candidateCost
 	}
+}
+
+// FindsAtMost reports whether one lookup yields the candidates, and they are no more than so many single rows.
+func (s *Search) FindsAtMost(rows int) bool {
+	p := s.driver
+	return p != nil && p.union == nil && len(s.others) == 0 && p.count <= rows && p.weight() == p.count
 }
 
 // expected estimates the number of candidates, on the assumption that the restricted columns are independent.

@@ -108,6 +108,10 @@ func (m *termMemory) walk(s *termShard, in span, from *index.Entry, yield func(r
 	pos, _ := s.pool.Seek(&s.tree, prefixOf(in.low), m.compare(s, in.low, from))
 	var end slab.Pos
 	if in.high != nil {
+		// A rare term is missing from most shards, which saves the search for its end.
+		if !pos.Valid() || s.pool.Entry(pos).Prefix > prefixOf(in.high) {
+			return
+		}
 		end, _ = s.pool.Seek(&s.tree, prefixOf(in.high), m.compare(s, in.high, nil))
 	}
 	for pos.Valid() && pos != end && yield(slab.Ref(s.pool.Entry(pos).Ref)) {
