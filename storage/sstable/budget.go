@@ -192,7 +192,7 @@ func (b *Budget) competeLocked(s *partState, now time.Time) bool {
 	var cold []evictable
 	lacking := b.lackingLocked(s)
 	for steps := min(int64(len(b.resident)), leastSearch+lacking/searchBytes); steps > 0 && lacking > 0; steps-- {
-		if p := b.nextLocked(); p.state().used.Load() < s.since || p.state().optional && !s.optional {
+		if p := b.nextLocked(); p.state().used.Load() < s.since || p.state().yieldsTo(s) {
 			cold, lacking = append(cold, p), lacking-p.state().size
 		}
 	}

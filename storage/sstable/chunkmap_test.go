@@ -5,6 +5,7 @@ import (
 	"math/rand"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -192,6 +193,28 @@ func TestNoReadAheadBackwards(t *testing.T) {
 			t.Fatalf("at %d: has read ahead: %t, error: %v", at, w.run != nil, err)
 		}
 	}
+}
+
+// TestSpareShortcutYields checks that a busy Shortcut gives its memory up for another one only if it saves no disk reads.
+func TestSpareShortcutYields(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b, file := NewBudget(BudgetOptions{Limit: 100 << 10}), &Reader{}
+		file.refs.Store(1)
+		var spare, needed Shortcut[int]
+		spare.PlanSpare(50<<10, 4)
+		needed.Plan(50<<10, 0)
+		for i, wanted := range []*Shortcut[int]{&spare, &needed, &spare} {
+			for range 100 {
+				wanted.Missed(b, file, func() (*int, error) { return new(1), nil })
+				synctest.Wait()
+				spare.Get(b)
+				needed.Get(b)
+			}
+			if (spare.Get(b) != nil) != (i == 0) || (needed.Get(b) != nil) != (i > 0) {
+				t.Errorf("after turn %d: %+v", i, b.Stats())
+			}
+		}
+	})
 }
 
 // TestShortcutsYield checks that a Shortcut gives its memory up if it is not used, or if metadata need the room.

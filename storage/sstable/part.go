@@ -33,8 +33,13 @@ type partState struct {
 	missedIn uint32
 	slot     int32 // the position in Budget.resident
 	phase    partPhase
-	// optional is true for a Shortcut, whose absence is no shortage.
-	optional bool
+	// optional is true for a Shortcut, whose absence is no shortage. "spare" is true for one that saves no disk reads.
+	optional, spare bool
+}
+
+// yieldsTo reports whether the metadata is evicted for the other one even while it is in use.
+func (s *partState) yieldsTo(other *partState) bool {
+	return (s.optional && !other.optional) || (s.spare && !other.spare)
 }
 
 // evictable is a piece of SSTable metadata of any type that the Budget can drop from memory.

@@ -27,6 +27,13 @@ func (s *Shortcut[T]) Plan(size, source int64) {
 	s.part.size, s.part.optional, s.price = size+partOverhead, true, leastMisses+source/scanAhead
 }
 
+// PlanSpare is Plan for a value that saves only processor time, and so also yields to the other Shortcuts. It is built in the background,
+// after it was missed so many times.
+func (s *Shortcut[T]) PlanSpare(size, misses int64) {
+	s.Plan(size, 0)
+	s.part.spare, s.price = true, misses
+}
+
 // Get returns the value, or nil if it is not in memory.
 func (s *Shortcut[T]) Get(b *Budget) *T {
 	v := s.part.value.Load()
@@ -42,7 +49,7 @@ func (s *Shortcut[T]) Missed(b *Budget, file Holder, build func() (*T, error)) {
 	if b == nil || s.debt.Add(1) < s.price && !b.opts.Restless {
 		return
 	}
-	long := s.price > leastMisses+awaitedPart/scanAhead
+	long := s.part.spare || s.price > leastMisses+awaitedPart/scanAhead
 	if long && b.building.Swap(true) {
 		return
 	}

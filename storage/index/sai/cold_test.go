@@ -344,5 +344,18 @@ func TestSearchesWithSmallCache(t *testing.T) {
 		if reads, _ := disk.cost(func() { got = keys() }); len(got) < 10 || !slices.Equal(got, want) || reads > 0 && kind != "nearest of 1%" {
 			t.Errorf("%s: %d reads find %x, want %x", kind, reads, got, want)
 		}
+		if kind != "nearest" {
+			continue
+		}
+		sketched := e.Stats().SSTableMemory.Loaded + int64(vector.SketchBytes(s.Rows, 128))
+		harness.Await(t, "the codes get a sketch", func() bool {
+			for range 50 {
+				got = keys()
+				if !slices.Equal(got, want) {
+					t.Fatalf("the search finds %x, want %x", got, want)
+				}
+			}
+			return e.Stats().SSTableMemory.Loaded >= sketched
+		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/helenusdb/helenus/storage/index/vector"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -15,6 +16,8 @@ import (
 type hotBlob struct {
 	blob
 	kept sstable.Shortcut[stretch]
+	// sketch is nil unless the blob holds quantized codes that can have one.
+	sketch *sstable.Shortcut[vector.Sketch]
 }
 
 // hotBlobs lists the blobs of a file that may be kept in memory, ordered by offset.
@@ -23,11 +26,13 @@ type hotBlobs []hotBlob
 // listHot returns the blobs that are worth memory. Of a part with quantized codes, a search needs little but these codes.
 func (f *File) listHot() *hotBlobs {
 	var blobs []blob
+	sketches := map[blob]*sstable.Shortcut[vector.Sketch]{}
 	add := func(parts []part) {
 		for i := range parts {
 			p := &parts[i]
 			if g := p.Graph; g != nil && g.Codes[1] > 0 {
 				blobs = append(blobs, p.Blobs[0], g.Center, g.Codes)
+				sketches[g.Codes] = planSketch(p)
 				continue
 			}
 			for _, b := range p.blobs() {
@@ -43,10 +48,44 @@ func (f *File) listHot() *hotBlobs {
 	slices.SortFunc(blobs, func(a, b blob) int { return cmp.Compare(a[0], b[0]) })
 	list := make(hotBlobs, len(blobs))
 	for i, b := range blobs {
-		list[i].blob = b
+		list[i].blob, list[i].sketch = b, sketches[b]
 		list[i].kept.Plan(b[1]+2*pageBytes, b[1])
 	}
 	return &list
+}
+
+// codeSize returns the size of a quantized code of a part that has some.
+func (p *part) codeSize() int { return int(p.Graph.Codes[1] / int64(p.Count)) }
+
+// planSketch returns the place for the sketch of a part's codes, or nil.
+func planSketch(p *part) *sstable.Shortcut[vector.Sketch] {
+	bytes := vector.SketchBytes(p.Count, p.codeSize())
+	if bytes == 0 {
+		return nil
+	}
+	s := new(sstable.Shortcut[vector.Sketch])
+	// A build takes about as long as a search for each byte of a code.
+	s.PlanSpare(int64(bytes), int64(p.codeSize()))
+	return s
+}
+
+// sketchOf returns the sketch of a part whose codes are kept in memory, or nil. It has the sketch built once that pays.
+func (f *File) sketchOf(p *part, codes []byte) *vector.Sketch {
+	place := f.hot.Load().at(p.Graph.Codes[0]).sketch
+	if place == nil {
+		return nil
+	}
+	s := place.Get(f.budget)
+	if s == nil {
+		place.Missed(f.budget, holder{f}, func() (*vector.Sketch, error) {
+			built := vector.NewSketch(codes[:p.Graph.Codes[1]], p.codeSize())
+			if built == nil {
+				place.Close(f.budget)
+			}
+			return built, nil
+		})
+	}
+	return s
 }
 
 // at returns the blob that contains a file offset, or nil. The list may be nil.
@@ -87,7 +126,11 @@ func (f *File) missedAt(offset int64) {
 func (f *File) dropHot() {
 	if list := f.hot.Load(); list != nil {
 		for i := range *list {
-			(*list)[i].kept.Close(f.budget)
+			h := &(*list)[i]
+			h.kept.Close(f.budget)
+			if h.sketch != nil {
+				h.sketch.Close(f.budget)
+			}
 		}
 	}
 }

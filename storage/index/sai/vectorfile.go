@@ -99,6 +99,9 @@ func (r *vectorReader) graph(optimizeFor string) *vector.Graph {
 		center := r.center.bytes(stored.Center[0], int(stored.Center[1]))[:stored.Center[1]]
 		g.Quantizer = &vector.Quantizer{Center: numbers[float32](center), Scale: stored.Scale, Longest: stored.Longest}
 	}
+	if r.codes != nil {
+		g.Sketch = func() *vector.Sketch { return r.file.sketchOf(r.part, r.codes) }
+	}
 	return g
 }
 

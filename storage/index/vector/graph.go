@@ -31,6 +31,8 @@ type Graph struct {
 	// Reach is the distance within which nine in ten of the set's vectors have their ten nearest neighbors. Width was measured for such
 	// vectors, and is too small for a query that lies further out. If Reach is 0, no search is widened.
 	Reach float32
+	// Sketch, unless nil, is called before a query is compared with all codes. It returns their Sketch, or nil.
+	Sketch func() *Sketch
 }
 
 const (
@@ -362,13 +364,19 @@ func (g *Graph) Sift(query []float32, first, end uint32, of Subset, top *Top) {
 
 // sift offers each vector of a subset to a Top, with its negated distance from p as the score. Without a subset, p must have a code.
 func (w *walker) sift(p *point, first, end uint32, of Subset, top *Top) {
+	offer := func(at []uint32) {
+		for i, d := range w.distances(p, at) {
+			top.Offer(at[i], -d)
+		}
+	}
 	if of != nil {
-		of(first, end, func(at []uint32) {
-			for i, d := range w.distances(p, at) {
-				top.Offer(at[i], -d)
-			}
-		})
+		of(first, end, offer)
 		return
+	}
+	if w.Sketch != nil {
+		if s := w.Sketch(); s != nil {
+			first = s.sift(p.code, first, end, top, offer)
+		}
 	}
 	for at := first; at < end; {
 		for codes := w.codesFrom(at, end); len(codes) > 0; codes, at = codes[w.codeSize:], at+1 {

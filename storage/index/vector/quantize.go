@@ -84,11 +84,14 @@ func (z *Quantizer) encode(dst []int8, lifted []float32) bool {
 	for i, x := range lifted {
 		x = (x - z.Center[i]) * z.Scale
 		c := max(-maxCode, min(x, maxCode))
-		dst[i] = int8(int32(c+maxCode+0.5) - maxCode)
+		dst[i] = rounded(c)
 		lost, kept = lost+(x-c)*(x-c), kept+c*c
 	}
 	return lost <= kept/50
 }
+
+// rounded rounds a number between -maxCode and maxCode.
+func rounded(x float32) int8 { return int8(int32(x+maxCode+0.5) - maxCode) }
 
 // train derives a Quantizer from a sample of a set's vectors. It chooses a scale at which the few largest elements are clipped. A scale
 // that covered those elements too would make all codes coarse.
