@@ -86,6 +86,7 @@ func (s *subject) asks(rows int, statement string, values func(i int) []any) ope
 
 const shapeSettings = `auto_snapshot: false
 materialized_views_enabled: true
+user_defined_functions_enabled: true
 batch_size_warn_threshold: 10000KiB
 batch_size_fail_threshold: 10000KiB
 unlogged_batch_across_partitions_warn_threshold: 10000

@@ -26,9 +26,21 @@ var shapes = []shape{
 		return s.asks(1, "UPDATE @.t SET v = ? WHERE k = ? IF EXISTS", func(i int) []any { return []any{small, i % s.n} })
 	}},
 	{name: "view", size: 5_000, prepare: func(s *subject) operation {
-		s.create("CREATE TABLE @.t (k int PRIMARY KEY, tag int, v blob)")
+		s.create(withTags)
 		s.create("CREATE MATERIALIZED VIEW @.by_tag AS SELECT * FROM @.t WHERE tag IS NOT NULL AND k IS NOT NULL PRIMARY KEY (tag, k)")
-		return s.asks(0, "INSERT INTO @.t (k, tag, v) VALUES (?, ?, ?)", func(i int) []any { return []any{i % s.n, rand.IntN(100), small} })
+		return s.asks(0, insertTagged, func(i int) []any { return []any{i % s.n, rand.IntN(100), small} })
+	}},
+	{name: "sai-write", size: 9_000, prepare: func(s *subject) operation {
+		s.indexed("sai")
+		return s.asks(0, insertTagged, func(i int) []any { return []any{i % s.n, rand.IntN(s.n / tagged), small} })
+	}},
+	{name: "sai-search", size: 9_000, prepare: func(s *subject) operation { return search(s, "sai") }},
+	{name: "classic-index-search", size: 9_000, prepare: func(s *subject) operation { return search(s, "legacy_local_table") }},
+	{name: "user-function", size: 10_000, prepare: func(s *subject) operation {
+		s.keyed()
+		s.create("CREATE FUNCTION @.twice(a int) CALLED ON NULL INPUT RETURNS int LANGUAGE java AS 'return a * 2;'")
+		s.flush()
+		return s.asks(1, "SELECT @.twice(k), v FROM @.t WHERE k = ?", s.anyKey)
 	}},
 	{name: "ttl-twcs", size: 10_000, prepare: func(s *subject) operation {
 		s.create("CREATE TABLE @.t (k int, c int, v blob, PRIMARY KEY (k, c)) WITH CLUSTERING ORDER BY (c DESC) AND default_time_to_live = 3600 " +
@@ -173,7 +185,11 @@ const (
 	mapped          = "CREATE TABLE @.t (k int PRIMARY KEY, m map<text, int>)"
 	putEntry        = "UPDATE @.t SET m[?] = ? WHERE k = ?"
 	documents       = "CREATE TABLE @.t (k int PRIMARY KEY, name text, price double, seen timestamp, tags set<text>)"
+	withTags        = "CREATE TABLE @.t (k int PRIMARY KEY, tag int, v blob)"
+	insertTagged    = "INSERT INTO @.t (k, tag, v) VALUES (?, ?, ?)"
 	wideRows        = 200
+	// tagged is the number of rows that have the same tag in an indexed table.
+	tagged = 3
 )
 
 // small is the value of most rows.
@@ -210,6 +226,13 @@ func (s *subject) partition(rows, step int) {
 	s.load(rows, insertClustered, func(i int) []any { return []any{0, i * step, small} })
 }
 
+// indexed makes a table with an index of the given kind on its tags.
+func (s *subject) indexed(kind string) {
+	s.create(withTags)
+	s.create("CREATE INDEX ON @.t (tag) USING '" + kind + "'")
+	s.load(s.n, insertTagged, func(i int) []any { return []any{i, i / tagged, small} })
+}
+
 // wide makes a table with many columns, and returns how to write a row.
 func (s *subject) wide() (insert string, values func(i int) []any) {
 	names := make([]string, s.n)
@@ -242,6 +265,12 @@ func readRow(s *subject) operation {
 	s.keyed()
 	s.flush()
 	return s.asks(1, "SELECT * FROM @.t WHERE k = ?", s.anyKey)
+}
+
+func search(s *subject, kind string) operation {
+	s.indexed(kind)
+	s.flush()
+	return s.asks(tagged, "SELECT * FROM @.t WHERE tag = ?", func(int) []any { return []any{rand.IntN(s.n / tagged)} })
 }
 
 // batch writes rows whose partition keys are step apart.
