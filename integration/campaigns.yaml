@@ -674,11 +674,16 @@ benchmarks:
     run: $GO -C integration run ./bench -sizes 1e5,1e7 -memory 512 -value 8 -seconds 2 $BENCHFLAGS "$HELENUS_BIN"
 
   - name: shapes
-    shows: Over 30 shapes of work run beside Cassandra, each also at ten times its size. BENCHFLAGS='-only slice,view' chooses some.
+    shows: Over 30 shapes of work run beside Cassandra, each also at ten times its size. Their table in docs/performance.md is written anew, unless BENCHFLAGS is set. BENCHFLAGS='-only slice,view' chooses some.
     needs: Java and Maven
     takes: 20 minutes
     make: build
-    run: $GO -C integration run ./bench -shapes -seconds 1 $BENCHFLAGS "$HELENUS_BIN"
+    run: |
+      cd integration
+      if [ -n "$BENCHFLAGS" ]; then exec $GO run ./bench -shapes -seconds 1 $BENCHFLAGS "$HELENUS_BIN"; fi
+      $GO run ./bench -shapes -seconds 1 "$HELENUS_BIN" >../bin/shapes.txt
+      mv ../bin/shapes.txt bench/results
+      $GO run ./bench/chart
 
   - name: dense
     shows: Reads and compactions have 30 times as much data as memory_limit, on a disk of 1 ms, beside Cassandra.

@@ -1,5 +1,5 @@
-// Command chart draws the chart and writes the table that open docs/performance.md. It takes every figure from the benchmark's output in
-// integration/bench/results. make docs runs it, and make bench-overview first measures the results anew.
+// Command chart draws the chart and writes two tables of docs/performance.md. It takes every figure from the benchmark's output in
+// integration/bench/results. make docs runs it, and make bench-overview and make bench-shapes first measure their results anew.
 package main
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// The table stands between these two lines of the page.
+// Each table stands between these two lines of the page.
 const (
 	tableStart = "<!-- make docs writes this table from integration/bench/results. -->\n"
 	tableEnd   = "<!-- End of the written table. -->\n"
@@ -33,7 +33,12 @@ func main() {
 
 // render returns the texts that the page and its chart should have, by their paths in the repository at root.
 func render(root string) (map[string]string, error) {
-	runs, err := readRuns(os.DirFS(filepath.Join(root, "integration", "bench", "results")))
+	results := os.DirFS(filepath.Join(root, "integration", "bench", "results"))
+	runs, err := readRuns(results)
+	if err != nil {
+		return nil, err
+	}
+	features, err := readFeatures(results)
 	if err != nil {
 		return nil, err
 	}
@@ -42,13 +47,17 @@ func render(root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	above, rest, _ := strings.Cut(string(page), tableStart)
-	_, below, found := strings.Cut(rest, tableEnd)
-	if !found {
-		return nil, fmt.Errorf("%s needs the lines %q and %q", path, tableStart, tableEnd)
+	written, rest := "", string(page)
+	for _, text := range []string{table(runs), featureTable(features)} {
+		above, old, _ := strings.Cut(rest, tableStart)
+		_, below, found := strings.Cut(old, tableEnd)
+		if !found {
+			return nil, fmt.Errorf("%s needs the lines %q and %q for each table", path, tableStart, tableEnd)
+		}
+		written, rest = written+above+tableStart+"\n"+text+"\n"+tableEnd, below
 	}
 	return map[string]string{
-		path: above + tableStart + "\n" + table(runs) + "\n" + tableEnd + below,
+		path: written + rest,
 		filepath.Join(root, "docs", "performance.svg"): chart(runs),
 	}, nil
 }

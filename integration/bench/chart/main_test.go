@@ -36,6 +36,24 @@ func TestRunWithoutCassandraIsRefused(t *testing.T) {
 	}
 }
 
+func TestFeatureTable(t *testing.T) {
+	const heading = "shape  size  us  tenfold  Cassandra  ratio  rate\n"
+	disk, err := os.ReadFile("../results/disk.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := func(shapes string) ([]comparison, error) {
+		return readFeatures(fstest.MapFS{"shapes.txt": {Data: []byte(heading + shapes)}, "disk.txt": {Data: disk}})
+	}
+	features, err := read("map-entry-on-disk  8000  6.0  1.10  60.0  0.10  2.0\nmap-entry  8000  5.0  1.10  20.0  0.25  2.0\n")
+	if got := featureTable(features); err != nil || !strings.Contains(got, "| map-entry-on-disk | 6 | 0.1 |\n| map-entry | 5 | 0.25 |\n| cold-read |") {
+		t.Errorf("the table is\n%s\nwith the error %v", got, err)
+	}
+	if _, err := read("write  10000  5.0  1.10\n"); err == nil {
+		t.Error("a run without Cassandra gives a table")
+	}
+}
+
 func TestRounded(t *testing.T) {
 	for n, want := range map[float64]string{82062: "82,100", 100: "100", 99.99: "100", 6.9: "6.9", 0.0012345: "0.00123"} {
 		if got := rounded(n, 3); got != want {
