@@ -667,6 +667,13 @@ benchmarks:
     make: build .cache/helenus-1e454242
     run: $GO -C integration run ./bench -rewrites "$PWD/.cache/helenus-1e454242" -rows 500000 $BENCHFLAGS "$HELENUS_BIN"
 
+  - name: whole
+    shows: Helenus and Cassandra replay a commit log, add a third node and run a full repair, at two sizes a factor of ten apart.
+    needs: Linux, Java and Maven
+    takes: 6 minutes
+    make: build
+    run: $GO -C integration run ./bench -whole 60000 $BENCHFLAGS "$HELENUS_BIN"
+
   - name: sizes
     shows: Reads and writes go to a table that fits the node's cache and to one that does not, beside a compaction.
     takes: minutes

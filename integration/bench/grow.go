@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -106,11 +105,11 @@ func growCassandra(from *start.Ring) (g growth, err error) {
 	os.Setenv("JUDGE_FLAGS", "-Dcassandra.ring_delay_ms=3000")
 	defer ringNode(3, "", "clean")
 	return t.grow(func() (int, error) {
-		if _, err := ringNode(3, growYAML, "start"); err != nil {
+		n, err := ringCassandra(3, growYAML)
+		if err != nil {
 			return 0, err
 		}
-		pid, _ := ringNode(3, "", "pid")
-		return strconv.Atoi(pid)
+		return n.pids[0], nil
 	})
 }
 

@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -shapes, -scans, -index, -sizes, -dense, -upkeep, -far, -transfers, -burst, -feed, -tombstones, -cores, -serial, -durable, -paired, -rewrites and -instructions select the other measurements of README.md.
+// -shapes, -scans, -index, -sizes, -dense, -upkeep, -far, -transfers, -burst, -feed, -tombstones, -cores, -serial, -durable, -paired, -rewrites, -whole and -instructions select the other measurements of README.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -68,6 +68,7 @@ var (
 	paired     = flag.String("paired", "", "earlier builds, with commas between, to compare with in paired rounds on one node, or with -ring on three")
 	light      = flag.Int("light", 0, "with -paired: send only so many requests a second, and count the wake-ups of threads")
 	rewrites   = flag.String("rewrites", "", "measure compactions, flushes, cleanups, streams and repairs beside this earlier program")
+	whole      = flag.Int("whole", 0, "measure a replay, a join and a full repair beside Cassandra, with so many rows and with ten times as many")
 	guide      = flag.String("guide", "", "write the profile for a profile-guided build to this file")
 	neighbours = flag.Int("neighbours", 0, "measure a light client beside floods, on 1 or 3 nodes")
 	tombstones = flag.Int("tombstones", 0, "measure the read of a row behind so many tombstones, on three nodes")
@@ -112,7 +113,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*counted || *durable || *scans || *shaped || *indexes || *cores || *serial || *sizes+*paired+*rewrites+*guide != "" || *dense > 0 || *upkeep > 0 || *neighbours+*tombstones+*feedRate+*burst+*grow+*far+*bank > 0) {
+	if *report != "" && (*counted || *durable || *scans || *shaped || *indexes || *cores || *serial || *sizes+*paired+*rewrites+*guide != "" || *dense > 0 || *upkeep > 0 || *neighbours+*tombstones+*feedRate+*burst+*grow+*far+*bank+*whole > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if *light > 0 && *paired == "" {
@@ -155,6 +156,8 @@ func run(bin string) error {
 		return runPaired(bin, dir)
 	case *rewrites != "":
 		return runRewrites(bin, dir)
+	case *whole > 0:
+		return runWhole(bin, dir)
 	case *guide != "":
 		return runGuide(bin, dir)
 	case *counted:

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -187,12 +186,13 @@ func linkSSTables(from, to string) error {
 }
 
 // load replaces the table's rows on some nodes of one cluster by the SSTables of a folder. The option says what the import checks.
-func (r *rewriteRun) load(x rewriteShape, from, option string, nodes ...*target) error {
+// The files are staged in dir.
+func (x rewriteShape) load(dir, from, option string, nodes ...*target) error {
 	if err := nodes[0].define("TRUNCATE " + keyspace + "." + x.name); err != nil {
 		return err
 	}
 	for _, t := range nodes {
-		staged, err := os.MkdirTemp(r.dir, "staged")
+		staged, err := os.MkdirTemp(dir, "staged")
 		if err != nil {
 			return err
 		}
@@ -217,7 +217,7 @@ func (r *rewriteRun) compact(x rewriteShape) error {
 					continue
 				}
 			}
-			if err := errors.Join(r.load(x, filepath.Join(r.dir, x.name), "--quick", t), r.note(kind, i, t.pids, compact)); err != nil {
+			if err := errors.Join(x.load(r.dir, filepath.Join(r.dir, x.name), "--quick", t), r.note(kind, i, t.pids, compact)); err != nil {
 				return err
 			}
 		}
@@ -233,7 +233,7 @@ func (r *rewriteRun) verify(x rewriteShape) error {
 		return nil
 	}
 	want, err := x.count(t)
-	if err := errors.Join(err, r.load(x, x.folder(r.targets[0]), "--extended-verify", t)); err != nil {
+	if err := errors.Join(err, x.load(r.dir, x.folder(r.targets[0]), "--extended-verify", t)); err != nil {
 		return err
 	}
 	got, err := x.count(t)
@@ -277,9 +277,6 @@ func (r *rewriteRun) pair(x rewriteShape, i int) error {
 		if err != nil {
 			return err
 		}
-		t.nodetool = func(args ...string) error {
-			return try(exec.Command(r.programs[i], slices.Concat([]string{"nodetool", "-h", host}, args)...))
-		}
 		nodes = append(nodes, t)
 		return nil
 	}
@@ -291,7 +288,7 @@ func (r *rewriteRun) pair(x rewriteShape, i int) error {
 		return err
 	}
 	defer first.driver.Close()
-	if err := errors.Join(x.create(first), r.load(x, inputs, "--quick", first)); err != nil {
+	if err := errors.Join(x.create(first), x.load(r.dir, inputs, "--quick", first)); err != nil {
 		return err
 	}
 	// The first node cleans up by itself, so the two kinds of work cannot be told apart. The command waits for that cleanup.
@@ -302,7 +299,7 @@ func (r *rewriteRun) pair(x rewriteShape, i int) error {
 	return errors.Join(
 		first.define("DROP KEYSPACE "+keyspace, "CREATE KEYSPACE "+keyspace+" WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}"),
 		x.create(first),
-		r.load(x, inputs, "--quick", nodes...),
+		x.load(r.dir, inputs, "--quick", nodes...),
 		r.note("repair", i, nodes[1].pids, func() error { return first.nodetool("repair", "--full", keyspace, x.name) }))
 }
 

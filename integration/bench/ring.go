@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -115,8 +116,17 @@ func ringHelenus(bin, dir, host, seed, yaml string) (*target, error) {
 	if err := os.WriteFile(config, []byte(yaml), 0o600); err != nil {
 		return nil, err
 	}
-	return launch(host, dir, bin, "start", "--config", config, "--data-dir", filepath.Join(dir, host), "--listen-address", host,
+	data := filepath.Join(dir, host)
+	t, err := launch(host, dir, bin, "start", "--config", config, "--data-dir", data, "--listen-address", host,
 		"--internode-address", host, "--admin-address", host, "--seeds", seed)
+	if err != nil {
+		return nil, err
+	}
+	t.data = data
+	t.nodetool = func(args ...string) error {
+		return try(exec.Command(bin, slices.Concat([]string{"nodetool", "-h", host}, args)...))
+	}
+	return t, nil
 }
 
 // replicate creates the load's keyspace with a replica on each node.
@@ -151,37 +161,46 @@ func launchCassandraRing(yaml string) (*target, error) {
 	if *skip {
 		return nil, errors.New("left out")
 	}
-	call := func(i int, args ...string) (string, error) {
-		return ringNode(i, "auto_bootstrap: false\n"+yaml, args...)
-	}
 	t := &target{name: "cassandra", got: map[string][]figures{}}
-	t.stop = func() {
-		for i := range 3 {
-			_, _ = call(i, "clean")
-		}
-	}
+	t.stop = func() { cleanCassandras(3) }
 	t.stop()
 	began := time.Now()
 	for i := range 3 {
-		if _, err := call(i, "start"); err != nil {
-			return t, err
-		}
-		text, err := call(i, "pid")
+		n, err := ringCassandra(i, "auto_bootstrap: false\n"+yaml)
 		if err != nil {
 			return t, err
 		}
-		pid, err := strconv.Atoi(text)
-		if err != nil {
-			return t, err
-		}
-		t.pids = append(t.pids, pid)
+		t.pids, t.addr = append(t.pids, n.pids...), cmp.Or(t.addr, n.addr)
 	}
 	t.ready = time.Since(began)
 	var err error
-	if t.addr, err = call(0, "address"); err != nil {
-		return t, err
-	}
 	t.idleRSS, err = rss(t.pids)
+	return t, err
+}
+
+// cleanCassandras stops the first nodes of Cassandra's ring, and removes their data.
+func cleanCassandras(nodes int) {
+	for i := range nodes {
+		_, _ = ringNode(i, "", "clean")
+	}
+}
+
+// ringCassandra starts node i of Cassandra's ring with some lines of cassandra.yaml. The node's data outlast its stop.
+func ringCassandra(i int, yaml string) (*target, error) {
+	said := map[string]string{}
+	for _, verb := range []string{"start", "pid", "address", "data", "jmx"} {
+		var err error
+		if said[verb], err = ringNode(i, yaml, verb); err != nil {
+			return nil, err
+		}
+	}
+	pid, err := strconv.Atoi(said["pid"])
+	t := &target{name: "cassandra", addr: said["address"], data: said["data"], pids: []int{pid}}
+	t.stop = func() { _, _ = ringNode(i, yaml, "stop") }
+	t.nodetool = func(args ...string) error {
+		_, err := ringNode(i, yaml, slices.Concat([]string{"java", "org.apache.cassandra.tools.NodeTool", "-p", said["jmx"]}, args)...)
+		return err
+	}
 	return t, err
 }
 
