@@ -285,6 +285,9 @@ func (e *Engine) FlushLog() error {
 	return e.log.Flush()
 }
 
+// LogFlushed reports whether FlushLog has nothing to do. It never waits.
+func (e *Engine) LogFlushed() bool { return e.log == nil || e.log.Flushed() }
+
 // Tail returns a Commit for all writes applied so far. A caller that waits for it knows that the rows which it has read are as durable as an
 // acknowledged write.
 func (e *Engine) Tail() Commit {

@@ -40,6 +40,8 @@ type Options struct {
 	// FlushLog, if set, is called before each write to a connection, so that peers never see state that this node would lose if its
 	// process were killed. If it returns an error, nothing is sent.
 	FlushLog func() error
+	// LogFlushed, if set, reports whether FlushLog has nothing to do. It must not block. A lone message is then written by its sender.
+	LogFlushed func() bool
 	// Log records refused and lost connections. It may be nil.
 	Log *slog.Logger
 }
@@ -107,6 +109,9 @@ func New(o Options) *Messenger {
 		began: time.Now(), stall: stallTime, inbound: map[*inbound]struct{}{},
 	}
 	m.log = cmp.Or(m.log, slog.New(slog.DiscardHandler))
+	if m.opts.LogFlushed == nil {
+		m.opts.LogFlushed = func() bool { return o.FlushLog == nil }
+	}
 	if m.opts.FlushLog == nil {
 		m.opts.FlushLog = func() error { return nil }
 	}

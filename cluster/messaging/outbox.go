@@ -56,7 +56,12 @@ type outbox struct {
 	cost int64
 	// This flag is set while a goroutine is writing. That goroutine checks the queue again before it stops.
 	writing bool
+	// batched is set if the last batch had several messages.
+	batched bool
 }
+
+// calm reports whether nothing is being written, and the queue has not just carried a burst.
+func (b *outbox) calm() bool { return !b.writing && !b.batched }
 
 // push appends a message. ok is false when there is no room for it.
 func (b *outbox) push(o *outgoing) (ok bool) {
@@ -83,6 +88,7 @@ const maxSpare = 256
 // done releases a batch after it was written.
 func (b *outbox) done(batch []outgoing, cost int64) {
 	b.room.give(cost)
+	b.batched = len(batch) > 1
 	if cap(batch) <= maxSpare {
 		clear(batch)
 		b.spare = batch[:0]
@@ -140,12 +146,19 @@ func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 	}
 	c.writing.Lock()
 	defer c.writing.Unlock()
+	return m.encode(c, batch, err, c.Write)
+}
+
+// encode puts a batch into frames for a link, and passes them to "write". The parameter "err", unless nil, fails all messages. The caller
+// holds c.writing.
+func (m *Messenger) encode(c *link, batch []outgoing, err error, write func([]byte) (int, error)) (written, error) {
+	var w written
 	now := m.clock()
 	e := newEncoder(uint32(now/1000), c)
 	defer e.free()
 	flush := func() {
 		if b := e.bytes(); err == nil && len(b) > 0 {
-			_, err = c.Write(b)
+			_, err = write(b)
 			now = m.clock()
 		}
 		e.reset()

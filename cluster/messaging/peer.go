@@ -117,6 +117,13 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error), sink 
 	if p.m.overtake(l.conn, o) {
 		return nil
 	}
+	// Other calls under way are a sign of load, at which messages should share their writes. Heartbeats are always few.
+	if l.calm() && (lane == Urgent || (done != nil && p.calls.count == 1)) {
+		if w, ok := p.m.writeLone(l.conn, o); ok {
+			l.count(&w)
+			return nil
+		}
+	}
 	if !l.push(o) {
 		if done != nil {
 			p.calls.take(o.id)
@@ -160,11 +167,16 @@ func (p *peer) drain(lane Lane) {
 		}
 		p.mu.Lock()
 		l.done(batch, cost)
-		l.stats.Sent.merge(w.sent)
-		l.stats.Expired.merge(w.expired)
-		l.stats.Error.merge(w.failed)
+		l.count(&w)
 		p.mu.Unlock()
 	}
+}
+
+// count adds the result of a write to the statistics.
+func (l *outbound) count(w *written) {
+	l.stats.Sent.merge(w.sent)
+	l.stats.Expired.merge(w.expired)
+	l.stats.Error.merge(w.failed)
 }
 
 // This method fails each call in the batch that was meant for one host, when a different host answers at the peer's address.

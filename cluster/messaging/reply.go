@@ -70,7 +70,7 @@ func (c *inbound) send(o *outgoing) {
 
 func (c *inbound) sendLocked(o *outgoing) {
 	switch {
-	case c.ended || c.m.overtake(c.link, o):
+	case c.ended || c.m.overtake(c.link, o) || c.writeLoneLocked(o):
 	case !c.replies.push(o):
 		if o.deadline-c.m.clock() > int64(longWait) {
 			c.hangUp()
@@ -79,6 +79,14 @@ func (c *inbound) sendLocked(o *outgoing) {
 		c.replies.writing = true
 		c.m.startWriter(c.drain)
 	}
+}
+
+// writeLoneLocked writes an answer at once if no other answer is queued or owed, and reports whether it did.
+func (c *inbound) writeLoneLocked(o *outgoing) (ok bool) {
+	if !c.gathering && c.replies.calm() && c.served.count == 0 {
+		_, ok = c.m.writeLone(c.link, o)
+	}
+	return ok
 }
 
 // replyLarge queues an answer on this node's outbound lane for large messages, and reports whether the answer was queued.

@@ -25,7 +25,8 @@ func (n *Node) newPeers() *internode.Peers {
 	p := &internode.Peers{Messenger: messaging.New(messaging.Options{
 		Address: n.opts.Internode, Limits: o.Limits, Dial: o.Dial, Distance: n.roster.distance,
 		Compression: o.Compression, Encryption: o.Encryption, FlushLog: n.FlushLog,
-		HostAt: n.roster.hostAt, ClusterName: n.opts.ClusterName, Knocked: func(from netip.AddrPort, sameName bool) { n.meta.Knock(from, sameName) },
+		LogFlushed: func() bool { return !n.stage.reached(stageAssembled) || n.engine.LogFlushed() },
+		HostAt:     n.roster.hostAt, ClusterName: n.opts.ClusterName, Knocked: func(from netip.AddrPort, sameName bool) { n.meta.Knock(from, sameName) },
 		Log: n.opts.Log,
 	})}
 	p.Gossip = gossip.New(p.Messenger, gossip.Options{

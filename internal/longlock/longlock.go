@@ -27,6 +27,17 @@ func (m *Mutex) Lock() {
 	}
 }
 
+// TryLock takes the lock if nobody has it, and reports whether it did.
+func (m *Mutex) TryLock() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.claimed || m.readers > 0 {
+		return false
+	}
+	m.claimed = true
+	return true
+}
+
 // Unlock undoes Lock.
 func (m *Mutex) Unlock() {
 	m.mu.Lock()

@@ -38,6 +38,10 @@ func Restful(c net.Conn, resting *atomic.Bool) net.Conn {
 	q.in.resting, q.out.resting = resting, resting
 	q.in.try = func(fd uintptr) bool { return q.in.call(syscall.SYS_RECVFROM, fd, 0) }
 	q.out.try = func(fd uintptr) bool { return q.out.call(syscall.SYS_SENDTO, fd, syscall.MSG_NOSIGNAL) }
+	q.tryOnce = func(fd uintptr) bool {
+		q.out.try(fd)
+		return true
+	}
 	return q
 }
 
@@ -45,6 +49,8 @@ type conn struct {
 	*net.TCPConn
 	raw     syscall.RawConn
 	in, out direction
+	// tryOnce is like out.try, but gives up if the socket is full.
+	tryOnce func(fd uintptr) (done bool)
 	rested  time.Time // when Read last waited or yielded; guarded by in.mu
 }
 
@@ -118,4 +124,20 @@ func (c *conn) Write(b []byte) (sent int, err error) {
 		n, err = c.result(&c.out, "write", c.raw.Write(c.out.try))
 	}
 	return sent, err
+}
+
+// Offer implements Offerer.
+func (c *conn) Offer(b []byte) (taken int) {
+	if len(b) == 0 {
+		return 0
+	}
+	c.out.mu.Lock()
+	defer c.out.mu.Unlock()
+	c.out.b = b
+	err := c.raw.Write(c.tryOnce)
+	c.out.b = nil
+	if err != nil || c.out.errno != 0 {
+		return 0
+	}
+	return c.out.n
 }

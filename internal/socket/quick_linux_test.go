@@ -111,3 +111,19 @@ func TestRestful(t *testing.T) {
 		}
 	}
 }
+
+// TestOffer fills a socket that nobody reads. The offers must return, and say exactly how many bytes were sent.
+func TestOffer(t *testing.T) {
+	a, b := connect(t)
+	data, sent := make([]byte, 100_000), 0
+	for n := 1; n > 0; sent += n {
+		n = a.(Offerer).Offer(data)
+	}
+	_ = a.Close()
+	if got, err := io.Copy(io.Discard, b); err != nil || sent == 0 || got != int64(sent) {
+		t.Errorf("read %d of %d bytes: %v", got, sent, err)
+	}
+	if n := a.(Offerer).Offer(data); n != 0 {
+		t.Errorf("a closed socket took %d bytes", n)
+	}
+}

@@ -382,6 +382,12 @@ func (l *Log) Flush() error {
 	return nil
 }
 
+// Flushed reports whether Flush has nothing to do. It never waits.
+func (l *Log) Flushed() bool {
+	last := l.last.Load()
+	return l.written.Load() >= last
+}
+
 // writeUpTo writes the buffered records, unless the record with the given sequence number is written already.
 func (l *Log) writeUpTo(last uint64) {
 	l.writing.Lock()
