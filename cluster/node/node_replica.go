@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"net"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/antientropy/hint/hintpart"
@@ -18,6 +19,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/internal/alarm"
+	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -50,8 +53,20 @@ func (n *Node) connect() (err error) {
 		}
 	}
 	cluster, env := &replicaCluster{n, n.view}, &replicaEnv{node: n}
+	if usesRealSockets(n.opts.Peers) {
+		n.life.Go(func() { env.alarm.Run(n.life) })
+	}
 	n.replica, n.coord = replica.Assemble(n.self, n.engine, n.clock, n.events, n.gaps, cluster, env, n.net, n.suspects, hints, o)
 	return nil
+}
+
+// usesRealSockets reports whether peers reach a node through a socket of the system. Such a node does not run in virtual time.
+func usesRealSockets(o *PeerOptions) bool {
+	if o == nil {
+		return false
+	}
+	_, tcp := o.Listener.(*net.TCPListener)
+	return tcp
 }
 
 // replicaCluster implements replica.Cluster. It holds the Node, as replicaEnv does, because the replica calls parts that are created after
@@ -91,8 +106,8 @@ func (c *replicaCluster) CountOn(ctx context.Context, x *ring.Node) (int64, erro
 
 // replicaEnv implements replica.Env.
 type replicaEnv struct {
-	timers
-	node *Node
+	node  *Node
+	alarm alarm.Alarm
 }
 
 func (e *replicaEnv) Random(n int64) int64         { return rand.Int64N(n) }
@@ -108,12 +123,16 @@ func (e *replicaEnv) Spawn(work func()) {
 	}
 }
 
-// timers implements coordinator.Clock with the real monotonic clock.
-type timers struct{}
+func (e *replicaEnv) Now() time.Time { return time.Now() }
 
-func (timers) Now() time.Time { return time.Now() }
-
-func (timers) AfterFunc(d time.Duration, f func()) (stop func()) {
+// AfterFunc prefers the alarm for a short wait, such as that for a speculative retry. A longer wait wakes no thread, because other timers
+// are due before it.
+func (e *replicaEnv) AfterFunc(d time.Duration, f func()) (stop func()) {
+	if d < pulse.Light {
+		if stop := e.alarm.Set(d, f); stop != nil {
+			return stop
+		}
+	}
 	t := time.AfterFunc(d, f)
 	return func() { t.Stop() }
 }

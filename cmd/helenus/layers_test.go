@@ -140,8 +140,8 @@ var allowedImports = map[string]string{
 		"cluster/requests/transaction/transactionpart cluster/ring cluster/tables/atrest cluster/tables/rewind " +
 		"cluster/tables/schemachange cluster/tables/tableops cluster/tables/truncation cluster/tables/viewbuild " +
 		"cluster/tables/viewcheck cluster/topology/founding cluster/topology/membership cluster/topology/mover cluster/topology/stream " +
-		"cql cql/schema cql/token planner/exec storage storage/archive storage/compaction storage/crypt storage/disks storage/folder " +
-		"storage/format storage/logfolder storage/manifest storage/notice storage/offline storage/request storage/reserve storage/row " +
+		"cql cql/schema cql/token internal/alarm planner/exec storage storage/archive storage/compaction storage/crypt storage/disks " +
+		"storage/folder storage/format storage/logfolder storage/manifest storage/notice storage/offline storage/request storage/reserve storage/row " +
 		"storage/smallfile storage/snapshot storage/sstable storage/stall storage/vfs",
 
 	"cluster/peers/clock": "cluster/messaging cql/schema storage/smallfile storage/vfs",
@@ -354,6 +354,7 @@ var allowedImports = map[string]string{
 	"helenustest": "cluster/instance cluster/instance/config cluster/instance/localring cluster/instance/testdb " +
 		"cluster/instance/testdb/cqlfiles cql/intercept",
 
+	"internal/alarm":   "",
 	"internal/backoff": "",
 	"internal/binread": "",
 	"internal/cgroup":  "",

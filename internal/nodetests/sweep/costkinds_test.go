@@ -236,6 +236,7 @@ var unmeasured = map[string]string{
 	"ViewBuild":                            "it runs only for a view that differs, and is made of a repair and of the build of a view",
 	"viewsteps.go":                         "it repeats one write; BenchmarkViewGrowth in storage measures that",
 	"ExpireRestores":                       "it lists one folder of each table, and the files that restores have left there",
+	"node_replica.go":                      "it waits for one timer",
 	"saver.Run":                            "it follows the size of the caches",
 	"joint.go widenWhenPossible ExplainChange": "they read only the metadata and the list of recent statements",
 	"compatibility.go leaveWhenRemoved RenewHeartbeat LogWaits WarnWhileUnreached node_peers.go node_engine.go node_parts.go": "they read no table",
