@@ -44,17 +44,28 @@ func (m *Machine) nextTick() time.Duration {
 	}
 	wait := pulse.Until(now, pulse.Rest)
 	p.owed = max(int((wait+tick/2)/tick), 1)
-	rests := p.calm >= calmTicks && m.leader != 0 && now.Sub(p.contact) < pulse.Rest+tick
+	led := m.leader != 0 && now.Sub(p.contact) < pulse.Rest+tick
+	rests := p.calm >= calmTicks && led
 	if m.leader == m.id { // the pauses of many learners would add up with this one (see needless)
 		rests = rests && len(m.members.GetLearners())/4 < electionTicks
 	} else {
 		rests = rests && m.quiet+p.owed <= m.patience
 	}
 	if !rests {
-		p.owed, wait = 1, tick
+		p.owed, wait = 1, pulse.Near(now.Add(m.phase(led)), tick, tick)
 	}
 	p.due = now.Add(wait)
 	return wait
+}
+
+// phase returns by how much this node's ticks precede those of its other periodic work. While the log has a leader, all of that work shares
+// its wake-ups. Otherwise the nodes tick apart, because two that began an election at the same instant would split the votes.
+func (m *Machine) phase(led bool) time.Duration {
+	if led {
+		return 0
+	}
+	const stride = 37 // spreads consecutive ids
+	return time.Duration(m.id%100*stride%100) * tick / 100
 }
 
 // overdue reports whether the next tick has waited behind other work for half of an election timeout.

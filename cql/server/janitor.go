@@ -57,7 +57,7 @@ func (s *Server) janitor() {
 			s.coarse.Store(0)
 			timer.Reset(pulse.Until(time.Now(), restTicks*tick))
 		} else {
-			timer.Reset(tick)
+			timer.Reset(pulse.Until(time.Now(), tick))
 		}
 	}
 }

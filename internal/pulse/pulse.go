@@ -25,6 +25,11 @@ func Until(now time.Time, period time.Duration) time.Duration {
 	return now.Add(period + period/500).Truncate(period).Sub(now)
 }
 
+// Near returns the wait that ends at a multiple of a period, and differs least from the given wait. It suits code that counts its waits.
+func Near(now time.Time, wait, period time.Duration) time.Duration {
+	return now.Add(wait).Round(period).Sub(now)
+}
+
 // Sleep waits for the next multiple of a period. It returns an error if ctx ends first.
 func Sleep(ctx context.Context, period time.Duration) error {
 	return backoff.Sleep(ctx, Until(time.Now(), period))

@@ -61,6 +61,9 @@ func (m *monitorKeeper) noteCall() {
 	if m.load.Load() != rare {
 		return
 	}
+	if calls == 1 { // the pause before a burst must not lower its rate
+		m.since.Store(int64(time.Since(m.began)))
+	}
 	if calls >= lightCalls && m.restart() < time.Second && m.load.CompareAndSwap(rare, light) {
 		m.await(0)
 	}

@@ -36,3 +36,18 @@ func TestMonitorFollowsLoad(t *testing.T) {
 		}
 	})
 }
+
+// TestBurstAfterPause checks that a timer replaces the wake-ups as soon as a burst has had enough calls.
+func TestBurstAfterPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		woken := 0
+		m := &monitorKeeper{began: time.Now(), wake: func() { woken++ }}
+		time.Sleep(time.Minute)
+		for range 3 * lightCalls {
+			m.noteCall()
+		}
+		if woken != lightCalls {
+			t.Errorf("%d wake-ups, want %d", woken, lightCalls)
+		}
+	})
+}

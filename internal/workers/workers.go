@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/internal/percore"
+	"github.com/helenusdb/helenus/internal/pulse"
 )
 
 // restTime is the interval at which unneeded goroutines are stopped.
@@ -88,10 +89,13 @@ func (c *part) rest(next chan func()) bool {
 	c.idle = append(c.idle, next)
 	if !c.timed {
 		c.timed, c.spare = true, len(c.idle)
-		time.AfterFunc(restTime, c.look)
+		c.lookLater()
 	}
 	return true
 }
+
+// lookLater schedules the next check for a time at which the process wakes anyway.
+func (c *part) lookLater() { time.AfterFunc(pulse.Near(time.Now(), restTime, pulse.Rest), c.look) }
 
 // This method is called at the interval restTime. It stops the goroutines that have been idle for that whole interval.
 func (c *part) look() {
@@ -100,7 +104,7 @@ func (c *part) look() {
 	c.endLocked(min(c.spare, len(c.idle)))
 	c.spare = len(c.idle)
 	if c.timed = !c.closed && len(c.idle) > 0; c.timed {
-		time.AfterFunc(restTime, c.look)
+		c.lookLater()
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/pulse"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -14,7 +15,7 @@ import (
 var zeros [64 << 10]byte
 
 // run is the syncer. It syncs as soon as somebody waits for that, and otherwise one period after the first unsynced record appeared. Records
-// that are appended during a sync wait for the next one. It writes buffered records after writeDelay unless somebody has flushed them, and
+// that are appended during a sync wait for the next one. It writes buffered records within writeDelay unless somebody has flushed them, and
 // earlier if there are many. Without work it sleeps until it is woken.
 func (l *Log) run() {
 	defer l.finish()
@@ -25,9 +26,9 @@ func (l *Log) run() {
 	defer timer.Stop()
 	// seen is the value that the log's next sequence number had in the previous iteration.
 	seen := l.taken
-	// The time "unsynced" says since when records have been waiting for a sync. The time "buffered" says since when records have been
-	// waiting for a write.
-	var unsynced, buffered time.Time
+	// The time "unsynced" says since when records have been waiting for a sync. The time "writeAt" says when buffered records must be
+	// written.
+	var unsynced, writeAt time.Time
 	// The last sync began at the time "last", and had the duration "took".
 	var last time.Time
 	var took time.Duration
@@ -41,9 +42,9 @@ func (l *Log) run() {
 		l.idle, seen = quiet && !asked && !closing, next
 		l.mu.Unlock()
 		if quiet {
-			buffered = time.Time{}
-		} else if size == 0 || buffered.IsZero() {
-			buffered = now
+			writeAt = time.Time{}
+		} else if size == 0 || writeAt.IsZero() {
+			writeAt = now.Add(pulse.Until(now, writeDelay))
 		}
 		if next > l.taken && unsynced.IsZero() {
 			if unsynced = now; l.opts.Mode == Periodic {
@@ -55,11 +56,11 @@ func (l *Log) run() {
 			now = time.Now()
 		}
 		syncNow := asked || wanted || closing || !unsynced.IsZero() && now.Sub(unsynced) >= l.opts.Period
-		if syncNow || size >= writeBytes || size > 0 && now.Sub(buffered) >= writeDelay {
+		if syncNow || size >= writeBytes || (size > 0 && !now.Before(writeAt)) {
 			if l.write(syncNow) != nil || closing && l.drained() {
 				return
 			}
-			buffered = time.Time{}
+			writeAt = time.Time{}
 			if syncNow {
 				lag.Stop()
 				l.clearLate()
@@ -69,8 +70,8 @@ func (l *Log) run() {
 			continue
 		}
 		wait := time.Duration(math.MaxInt64)
-		if !buffered.IsZero() {
-			wait = buffered.Add(writeDelay).Sub(now)
+		if !writeAt.IsZero() {
+			wait = writeAt.Sub(now)
 		}
 		if !unsynced.IsZero() {
 			wait = min(wait, unsynced.Add(l.opts.Period).Sub(now))
