@@ -42,7 +42,8 @@ func (m meter) run(text string, n int) {
 	}
 }
 
-// costs runs the statements in turn, several times, and returns the median of each.
+// costs runs the statements in turn, several times, and returns the second lowest cost of each. On a slow machine, the
+// node's periodic work adds to many of the samples.
 func (m meter) costs(statements []string) []uint64 {
 	m.t.Helper()
 	samples := make([][]uint64, len(statements))
@@ -55,12 +56,12 @@ func (m meter) costs(statements []string) []uint64 {
 			samples[i] = append(samples[i], after.TotalAlloc-before.TotalAlloc)
 		}
 	}
-	medians := make([]uint64, len(samples))
+	low := make([]uint64, len(samples))
 	for i, list := range samples {
 		slices.Sort(list)
-		medians[i] = list[len(list)/2]
+		low[i] = list[1]
 	}
-	return medians
+	return low
 }
 
 // steady fails for each statement that costs over a half more after grow.
