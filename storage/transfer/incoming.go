@@ -40,7 +40,7 @@ func (tr *Service) Incoming(id schema.UUID) (*Incoming, error) {
 // Room returns how many more bytes can be written to the data directories while leaving enough space for flushes.
 func (in *Incoming) Room() (int64, error) {
 	free, _, err := in.service.root.FS.Space(in.service.root.Dir)
-	return free - in.service.host.MemoryBytes(), err
+	return free - in.service.host.OwedBytes(), err
 }
 
 // Receive writes the files of one SSTable. It calls the callback "fill" with a Sink, to which the callback must pass the pieces of the
