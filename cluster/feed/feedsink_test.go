@@ -162,12 +162,16 @@ func TestFeedsWithBacklog(t *testing.T) {
 				f.Run(time.Second)
 				c, began := f.consumer, f.World.Now()
 				c.sinkLimits = sink.sinkLimits
+				earlierRunners := c.seen["runners"]
 				if f.state(schema.ResumeFeed); !f.Until(sink.within, func() bool { return len(c.rows) == sink.rows }) {
 					t.Fatalf("a sink with %+v has only %d rows", sink, len(c.rows))
 				}
 				if sink.oneIn == 2 {
-					if f.awaitMark(); c.offered > 3*sink.rows {
-						t.Error("the sink is offered more than three messages for each row")
+					f.awaitMark()
+					// By chance the sink may fail for stallTime. The runner then gives up, and a second one repeats the round.
+					runners := min(c.seen["runners"]-earlierRunners, 2)
+					if c.offered > 3*sink.rows*runners {
+						t.Errorf("%d runners have each offered the sink more than three messages for a row", runners)
 					}
 				}
 				t.Logf("%d rows take %d messages and %v", sink.rows, c.offered, f.World.Now().Sub(began).Round(time.Second))
