@@ -85,11 +85,12 @@ func TestAllNodes(t *testing.T) {
 		var load sync.WaitGroup
 		defer load.Wait()
 		defer stop.Store(true)
+		app := s.Login("cassandra") // a connection serves one goroutine at a time
 		load.Go(func() {
 			for k := 0; !stop.Load(); k++ {
 				for rows, text := range []string{"INSERT INTO ks.live (k) VALUES (%d)", "SELECT k FROM ks.live WHERE k = %d"} {
 					q := wire.Query{Text: fmt.Appendf(nil, text, k), QueryParams: wire.QueryParams{Consistency: cql.Quorum}}
-					if res, err := conn.Do(wire.OpQuery, q.Append(nil, conn.Version())); err != nil || len(res.Rows) != rows {
+					if res, err := app.Do(wire.OpQuery, q.Append(nil, app.Version())); err != nil || len(res.Rows) != rows {
 						t.Errorf("%s: %d rows, %v", q.Text, len(res.Rows), err)
 					}
 				}
