@@ -42,5 +42,8 @@ func mountMark(sys, device, dir string) string {
 	if unix.Statx(unix.AT_FDCWD, dir, 0, unix.STATX_MNT_ID_UNIQUE, &st) != nil || st.Mask&unix.STATX_MNT_ID_UNIQUE == 0 {
 		return ""
 	}
+	if st.Mnt_id == 0 { // qemu's emulation of a process passes on the kernel's mask, but not the id
+		return ""
+	}
 	return fmt.Sprint("mount ", st.Mnt_id)
 }
