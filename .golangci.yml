@@ -71,4 +71,4 @@ formatters:
   enable:
     - gofmt
 run:
-  build-tags: [faults, outside, kubernetes] # vet and staticcheck see the program without them
+  build-tags: [invariants, faults, outside, kubernetes] # the tests compile the same packages; the campaign staticcheck sees the program without tags

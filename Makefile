@@ -7,6 +7,9 @@ PAGE    := cluster/instance/console/page
 RELEASE ?= bin/release
 KUBE    ?= .cache/kube/bin
 GRADLE  ?= .cache/gradle/bin
+GOLANGCI   := 2.12.2
+ACTIONLINT := 1.7.12
+LINTERS    ?= $(CURDIR)/.cache/linters-$(GOLANGCI)-$(ACTIONLINT)/bin
 IMAGEBUILD ?= docker build
 
 # With pipefail, a command that fails within a pipe fails its recipe.
@@ -15,8 +18,8 @@ SHELL := $(or $(shell command -v bash),/bin/sh) -o pipefail
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
 GOTEST ?= $(GO) test
 TEST    = TEST_TIER=$(TIER) $(GOTEST) -trimpath -vet=off -timeout $(word $(TIER),15m 30m 90m)
-test-module test-smoke test-integration golden chart: export CGO_ENABLED = 0
-test-integration: export GOFLAGS += -trimpath
+build-invariants test-module test-smoke test-integration golden chart golangci: export CGO_ENABLED = 0
+test-integration golangci: export GOFLAGS += -trimpath
 
 .DEFAULT_GOAL := help
 
@@ -61,10 +64,9 @@ cover: ## show how much of each layer make test runs
 		NR > 1 { layer = split($$1, path, "/") > 4 ? path[4] : "."; all[layer] += $$2; if ($$3 > 0) run[layer] += $$2 } \
 		END { for (layer in all) printf "%-12s %3.0f %% of %6d statements\n", layer, 100 * run[layer] / all[layer], all[layer] }' | sort
 
-lint: ## run go vet, and check the formatting
+lint: gofmt ## run go vet, and check the formatting
 	$(GO) vet ./...
-	cd integration && $(GO) vet -tags outside,kubernetes ./...
-	@files=$$(gofmt -l .) && test -z "$$files" || { echo "$$files"; echo "run make fmt"; exit 1; }
+	cd integration && $(GO) vet -tags outside,kubernetes,pebble ./...
 
 fmt: ## format all Go files
 	gofmt -w .
@@ -119,7 +121,11 @@ restart wide:
 	rm -rf .cache/source-$*
 
 # The parts of make test, and the further tests of CI
-.PHONY: test-module test-smoke test-integration test-race golden chart console-test
+.PHONY: build-invariants test-module test-smoke test-integration test-race golden chart console-test
+
+# The product is compiled twice: as it ships, and with the tag invariants for the tests, the chaos test and golangci-lint.
+build-invariants: build
+	$(GO) build -trimpath -tags invariants ./...
 
 test-module:
 	$(TEST) -tags invariants -parallel 4 ./...
@@ -214,12 +220,26 @@ release-test: $(GRADLE)/gradle
 	micromamba create -q -y --no-deps -p $(CURDIR)/.cache/gradle -c conda-forge gradle=9
 
 # The further linters of CI
-.PHONY: golangci shapes pylint console-lint jslint actionlint
+.PHONY: linters golangci gofmt shapes pylint console-lint jslint actionlint
 
-# The first run compiles the linters of .golangci.yml for minutes.
-golangci:
-	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run
-	cd integration && $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run -c ../.golangci.yml
+# This installs the released programs of golangci-lint and actionlint. Without micromamba it compiles them, which takes minutes.
+linters: $(LINTERS)/actionlint
+
+$(LINTERS)/actionlint:
+ifneq ($(shell command -v micromamba),)
+	micromamba create -q -y -p $(dir $(LINTERS)) -c conda-forge golangci-lint=$(GOLANGCI) actionlint=$(ACTIONLINT)
+else
+	GOBIN=$(LINTERS) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(GOLANGCI)
+	GOBIN=$(LINTERS) $(GO) install github.com/rhysd/actionlint/cmd/actionlint@v$(ACTIONLINT)
+endif
+
+golangci: linters
+	$(LINTERS)/golangci-lint run --allow-parallel-runners
+	cd integration && $(LINTERS)/golangci-lint run --allow-parallel-runners -c ../.golangci.yml
+
+# golangci-lint sees neither the module packaging nor the files for other systems.
+gofmt:
+	@files=$$(gofmt -l .) && test -z "$$files" || { echo "$$files"; echo "run make fmt"; exit 1; }
 
 # This refuses compressed Go in the lines that were added or changed after the named commit.
 shapes:
@@ -242,5 +262,5 @@ jslint: $(PAGE)/node_modules
 	cd .cache/jslint && PATH="$(CURDIR)/$(PAGE)/node_modules/.bin:$$PATH" && tsc --checkJs --strict --noEmit --skipLibCheck --module nodenext --types node notes*.mjs node/*.js && eslint notes*.mjs node
 
 # This checks the workflows for GitHub.
-actionlint:
-	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+actionlint: linters
+	$(LINTERS)/actionlint

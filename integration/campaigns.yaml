@@ -25,6 +25,13 @@ campaigns:
     schedule: nightly
     make: test TIER=3
 
+  - name: outer-steps
+    shows: The chart, the console, the packages for other languages and all linters pass. CI runs most of them only after some changes.
+    needs: Node.js, Python 3, Java, Maven, micromamba and chromium
+    takes: 15 minutes
+    schedule: nightly
+    run: CI_BASE= .ci/run others
+
   - name: race
     shows: The race detector finds nothing in the first two tiers of the main module. GitHub also runs this for each change.
     needs: a C compiler
@@ -60,9 +67,10 @@ campaigns:
     run: integration/fuzz.sh "${FUZZTIME:-30s}"
 
   - name: staticcheck
-    shows: staticcheck finds nothing in the program without build tags. CI has it with the tags, in make golangci.
+    shows: go vet and staticcheck find nothing in the program without build tags. CI has them with the tags, in make golangci.
     takes: minutes
     schedule: nightly
+    make: lint
     run: $GO run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 
   # The storage engine
@@ -792,7 +800,7 @@ benchmarks:
   - name: storage
     shows: The storage engine and Pebble do the same work. BENCHFLAGS=-quick gives a first look.
     takes: minutes
-    run: $GO -C integration run ./storagebench $BENCHFLAGS
+    run: $GO -C integration run -tags pebble ./storagebench $BENCHFLAGS
 
   - name: undo
     shows: The CPU time of writes with and without an undo window, and a copy of ten million rows against a backup with its log.

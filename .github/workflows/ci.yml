@@ -19,10 +19,11 @@ jobs:
         command: [.ci/run test-module, .ci/run test-integration, .ci/run others, make race]
     env:
       CHROMIUM: /usr/bin/google-chrome
+      CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # make shapes compares with an older commit
+          fetch-depth: 0 # make shapes and .ci/select compare with older commits
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod

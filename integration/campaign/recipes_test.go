@@ -13,7 +13,7 @@ import (
 )
 
 // withoutChecks are the targets that check nothing. TestRecipesCanFail runs all other targets of the Makefile.
-var withoutChecks = []string{"help", "build", "links", "run", "demo", "cluster", "fmt", "clean", "campaign", "benchmarks", "image", "guided", "sample"}
+var withoutChecks = []string{"help", "build", "links", "run", "demo", "cluster", "fmt", "clean", "campaign", "benchmarks", "image", "guided", "sample", "linters"}
 
 func readTable(t *testing.T) *table {
 	all, err := loadTable("../..")

@@ -24,6 +24,7 @@ case "$name $*" in
 "cassandra status") echo running; exit ;;
 "cassandra start") echo 127.0.0.1:9042; exit ;;
 "go build -o /dev/null "*) ;;
+"go build "*" ./...") ;;
 "go build "*) while [ "$1" != -o ]; do shift; done; place stand-in "$2"; exit ;;
 "go install "*) place stand-in "$GOBIN/gotestsum"; exit ;;
 "python3 -m venv "*) place venv "$3/bin"; exit ;;
@@ -34,6 +35,7 @@ case "$name $*" in
 "go run -trimpath ./local "*) mkdir -p ../bin/packages ;;
 "gotestsum --"*) for word; do case $word in *.json) : >"$word" ;; esac; done ;;
 "python -c "* | "npm ci "* | "npm install "* | "uv pip "* | "mvn "*install-file* | "gotestsum tool "*) exit ;;
+"git diff "*) printf '%s' "${CHANGED-}"; exit ;;
 pip\ * | git\ * | tar\ * | wine* | cassandra\ *) exit ;;
 esac
 set -C
@@ -49,7 +51,7 @@ const (
 	stoodIn      = "age azurite-blob chromium docker eslint git go gofmt gradle helenus micromamba minio mvn node npm npx pnpm promtool publint python3 " +
 		"tar tsc unshare vault vitest wine wineserver yarn"
 	// installed are the programs of a virtual environment of Python, or of one of micromamba.
-	installed = "cqlsh gradle helenus helm medusa mypy pip pytest python ruff twine uv"
+	installed = "actionlint cqlsh golangci-lint gradle helenus helm medusa mypy pip pytest python ruff twine uv"
 )
 
 // runnerVariable makes the test program act as the command campaign.
@@ -66,6 +68,8 @@ func TestMain(m *testing.M) {
 // sandbox is a copy of the repository's recipes, scripts and tests, in which stand-ins have replaced the programs that they call.
 type sandbox struct {
 	dir, root string
+	// env has more variables for each command. The stand-in for git names the file in CHANGED as the only one that has changed.
+	env []string
 }
 
 // call is one run of a stand-in that checks something.
@@ -151,6 +155,7 @@ func (s *sandbox) run(t *testing.T, failing int, command ...string) (calls []cal
 		fmt.Sprintf("PATH=%s/path:%[1]s/real", s.dir), "HOME=" + s.dir, "TMPDIR=" + s.dir, "SANDBOX=" + s.dir, "CHECKS=" + folder,
 		"FAILING_CHECK=" + strconv.Itoa(failing), "RUNNER=" + self, runnerVariable + "=1",
 	}
+	cmd.Env = append(cmd.Env, s.env...)
 	output, err := cmd.CombinedOutput()
 	for {
 		text, missing := os.ReadFile(filepath.Join(folder, strconv.Itoa(len(calls))))

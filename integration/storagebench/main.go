@@ -1,3 +1,5 @@
+//go:build pebble
+
 // Command storagebench compares Helenus's storage engine, used as a library, with Pebble on the same work. It prints
 // the ratio of each measurement with its limit: CPU per operation, acknowledgements and rows a second, the garbage
 // collector's share, and memory. Each run of an engine is a process of its own. The engines take turns, so that a
