@@ -13,23 +13,23 @@ import (
 // These verbs of Cassandra are aliases of getsetting and setsetting. They add only their own arguments, units and messages.
 var (
 	GetTimeoutVerb              = query("gettimeout", harmless, getTimeout)
-	SetTimeoutVerb              = command("settimeout", 0, setTimeout)
+	SetTimeoutVerb              = command("settimeout", relayed, setTimeout)
 	GetCompactionThroughputVerb = query("getcompactionthroughput", harmless, getThroughput)
-	SetCompactionThroughputVerb = command("setcompactionthroughput", 0, setThroughput)
+	SetCompactionThroughputVerb = command("setcompactionthroughput", relayed, setThroughput)
 	GetConcurrentCompactorsVerb = query("getconcurrentcompactors", harmless, getCompactors)
-	SetConcurrentCompactorsVerb = command("setconcurrentcompactors", 0, setCompactors)
+	SetConcurrentCompactorsVerb = command("setconcurrentcompactors", relayed, setCompactors)
 	GetStreamThroughputVerb     = query("getstreamthroughput", harmless, getStreamThroughput)
-	SetStreamThroughputVerb     = command("setstreamthroughput", 0, setStreamThroughput)
-	EnableHandoffVerb           = command("enablehandoff", 0, turn(tuning.HintedHandoff, true)).
+	SetStreamThroughputVerb     = command("setstreamthroughput", relayed, setStreamThroughput)
+	EnableHandoffVerb           = command("enablehandoff", relayed, turn(tuning.HintedHandoff, true)).
 					offered("Reenable future hints storing on the current node")
-	DisableHandoffVerb = command("disablehandoff", 0, turn(tuning.HintedHandoff, false)).
+	DisableHandoffVerb = command("disablehandoff", relayed, turn(tuning.HintedHandoff, false)).
 				offered("Disable storing hinted handoffs")
 	GetMaxHintWindowVerb           = query("getmaxhintwindow", harmless, hintWindow)
-	SetMaxHintWindowVerb           = command("setmaxhintwindow", 0, setHintWindow)
-	SetHintedHandoffThrottleKBVerb = command("sethintedhandoffthrottlekb", 0, throttleHints)
-	EnableOldProtocolVersionsVerb  = command("enableoldprotocolversions", 0, turn(tuning.OlderProtocols, true)).
+	SetMaxHintWindowVerb           = command("setmaxhintwindow", relayed, setHintWindow)
+	SetHintedHandoffThrottleKBVerb = command("sethintedhandoffthrottlekb", relayed, throttleHints)
+	EnableOldProtocolVersionsVerb  = command("enableoldprotocolversions", relayed, turn(tuning.OlderProtocols, true)).
 					offered("Accept new connections with protocol v3 and v4")
-	DisableOldProtocolVersionsVerb = command("disableoldprotocolversions", 0, turn(tuning.OlderProtocols, false)).
+	DisableOldProtocolVersionsVerb = command("disableoldprotocolversions", relayed, turn(tuning.OlderProtocols, false)).
 					offered("Refuse new connections with protocol v3 and v4")
 )
 

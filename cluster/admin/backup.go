@@ -33,12 +33,12 @@ type Archiver interface {
 
 // These are the admin operations (verbs) that call the methods of the interface Archiver.
 var (
-	LayoutVerb           = query("layout", 0, reading(Archiver.Layout))
-	SnapshotSSTablesVerb = query("snapshotsstables", 0, snapshotSSTables)
-	HoldSnapshotVerb     = query("holdsnapshot", 0, holdSnapshot)
+	LayoutVerb           = query("layout", relayedReport, reading(Archiver.Layout))
+	SnapshotSSTablesVerb = query("snapshotsstables", relayedReport, snapshotSSTables)
+	HoldSnapshotVerb     = query("holdsnapshot", relayed, holdSnapshot)
 	HoldTransactionsVerb = command("holdtransactions", lasting, holdTransactions)
 	CreateMissingVerb    = command("createmissing", lasting|undrained, createMissing)
-	RestoreVerb          = query("restore", logged|lasting|undrained, restore)
+	RestoreVerb          = query("restore", logged|lasting|undrained|relayed, restore)
 )
 
 // Tag names a snapshot.
@@ -138,7 +138,7 @@ func (p patient) Read(b []byte) (int, error) {
 }
 
 // NoteBackupVerb tells a node that a backup is complete. Its handler comes from Options.Extra.
-var NoteBackupVerb = declare[BackupNote, Nothing]("notebackup", undrained)
+var NoteBackupVerb = declare[BackupNote, Nothing]("notebackup", undrained|relayed)
 
 // BackupNote holds the arguments of notebackup.
 type BackupNote struct {

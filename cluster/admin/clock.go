@@ -9,7 +9,7 @@ type Timekeeper interface {
 }
 
 // AcceptClockVerb is the admin operation behind nodetool acceptclock.
-var AcceptClockVerb = command("acceptclock", 0, acceptClock).offered("Trust this node's clock although it has jumped; expired data can then be purged")
+var AcceptClockVerb = command("acceptclock", relayed, acceptClock).offered("Trust this node's clock although it has jumped; expired data can then be purged")
 
 func acceptClock(_ context.Context, n Timekeeper, _ Nothing) error {
 	n.AcceptClock()

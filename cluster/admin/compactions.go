@@ -33,20 +33,20 @@ type Compactor interface {
 
 // These are the admin operations (verbs) that call the methods of the interface Compactor.
 var (
-	CompactVerb                = command("compact", detached|undrained, compact)
-	UpgradeSSTablesVerb        = command("upgradesstables", detached|undrained, rewrite("upgradesstables"))
-	GarbageCollectVerb         = command("garbagecollect", detached|undrained, rewrite("garbagecollect"))
+	CompactVerb                = command("compact", detached|undrained|heavy, compact)
+	UpgradeSSTablesVerb        = command("upgradesstables", detached|undrained|heavy, rewrite("upgradesstables"))
+	GarbageCollectVerb         = command("garbagecollect", detached|undrained|heavy, rewrite("garbagecollect"))
 	CompactionStatsVerb        = query("compactionstats", harmless, compactionStats)
 	CompactionHistoryVerb      = query("compactionhistory", harmless, compactionHistory)
-	EnableAutoCompactionVerb   = command("enableautocompaction", 0, autoCompaction(true)).offered("Enable autocompaction for the given keyspace and table")
-	DisableAutoCompactionVerb  = command("disableautocompaction", 0, autoCompaction(false)).offered("Disable autocompaction for the given keyspace and table")
+	EnableAutoCompactionVerb   = command("enableautocompaction", relayed, autoCompaction(true)).offered("Enable autocompaction for the given keyspace and table")
+	DisableAutoCompactionVerb  = command("disableautocompaction", relayed, autoCompaction(false)).offered("Disable autocompaction for the given keyspace and table")
 	StatusAutoCompactionVerb   = query("statusautocompaction", harmless, autoCompactions)
-	StopVerb                   = warningCommand("stop", 0, stopCompactions)
+	StopVerb                   = warningCommand("stop", relayed, stopCompactions)
 	GetCompactionThresholdVerb = query("getcompactionthreshold", harmless, compactionThresholds)
-	CleanupVerb                = warningCommand("cleanup", detached|undrained, cleanup).offered("Triggers the immediate cleanup of keys no longer belonging to a node. By default, clean all keyspaces")
-	ForceCompactVerb           = command("forcecompact", detached|undrained, forceCompact)
-	RecompressSSTablesVerb     = command("recompress_sstables", detached|undrained, rewrite("recompress_sstables"))
-	EstimateCompressionVerb    = query("estimatecompression", lasting|undrained, estimateCompression)
+	CleanupVerb                = warningCommand("cleanup", detached|undrained|heavy, cleanup).offered("Triggers the immediate cleanup of keys no longer belonging to a node. By default, clean all keyspaces")
+	ForceCompactVerb           = command("forcecompact", detached|undrained|heavy, forceCompact)
+	RecompressSSTablesVerb     = command("recompress_sstables", detached|undrained|heavy, rewrite("recompress_sstables"))
+	EstimateCompressionVerb    = query("estimatecompression", lasting|undrained|relayedReport, estimateCompression)
 )
 
 // CompressionEstimator returns the work of estimatecompression as a function, for the web console.

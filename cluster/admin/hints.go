@@ -20,11 +20,11 @@ type HintKeeper interface {
 // These are the admin operations (verbs) that call the methods of the interface HintKeeper.
 var (
 	StatusHandoffVerb     = query("statushandoff", harmless, reading(HintKeeper.Handoff))
-	PauseHandoffVerb      = command("pausehandoff", 0, pauseHints(true)).offered("Pause hints delivery process")
-	ResumeHandoffVerb     = command("resumehandoff", 0, pauseHints(false)).offered("Resume hints delivery process")
-	EnableHintsForDCVerb  = command("enablehintsfordc", 0, keepHintsFor(true))
-	DisableHintsForDCVerb = command("disablehintsfordc", 0, keepHintsFor(false))
-	TruncateHintsVerb     = command("truncatehints", 0, truncateHints)
+	PauseHandoffVerb      = command("pausehandoff", relayed, pauseHints(true)).offered("Pause hints delivery process")
+	ResumeHandoffVerb     = command("resumehandoff", relayed, pauseHints(false)).offered("Resume hints delivery process")
+	EnableHintsForDCVerb  = command("enablehintsfordc", relayed, keepHintsFor(true))
+	DisableHintsForDCVerb = command("disablehintsfordc", relayed, keepHintsFor(false))
+	TruncateHintsVerb     = command("truncatehints", relayed, truncateHints)
 	ListPendingHintsVerb  = query("listpendinghints", harmless, pendingHints)
 )
 

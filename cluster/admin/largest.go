@@ -8,7 +8,7 @@ import (
 
 // LargestPartitionsVerb completes the answer of TableStatsVerb. It is a verb of its own because it shows keys, and so is not harmless.
 // Its handler comes from Options.Extra.
-var LargestPartitionsVerb = declare[StatsArguments, LargestPartitions]("largestpartitions", 0)
+var LargestPartitionsVerb = declare[StatsArguments, LargestPartitions]("largestpartitions", relayedReport)
 
 // LargestPartitions is the answer to largestpartitions. Nodes of different versions exchange it, so a field must keep its name and meaning.
 type LargestPartitions struct {

@@ -31,19 +31,19 @@ type Maintainer interface {
 
 // These are the admin operations (verbs) that call the methods of the interface Maintainer.
 var (
-	FlushVerb                  = command("flush", detached, flush).offered("Flush one or more tables")
+	FlushVerb                  = command("flush", detached|relayed, flush).offered("Flush one or more tables")
 	DrainVerb                  = command("drain", detached, drain).offered("Drain the node (stop accepting writes and flush all tables)")
-	VerifyVerb                 = command("verify", lasting, verify)
-	InvalidateKeyCacheVerb     = command("invalidatekeycache", 0, invalidate(operations.KeyCache)).offered("Invalidate the key cache")
-	InvalidateRowCacheVerb     = command("invalidaterowcache", 0, invalidate(operations.RowCache)).offered("Invalidate the row cache")
-	SetCompactionThresholdVerb = command("setcompactionthreshold", 0, setThresholds)
-	RebuildIndexVerb           = command("rebuild_index", detached|undrained, rebuildIndex)
-	CheckTablesVerb            = query("checktables", 0, checkTables)
+	VerifyVerb                 = command("verify", lasting|heavy, verify)
+	InvalidateKeyCacheVerb     = command("invalidatekeycache", relayed, invalidate(operations.KeyCache)).offered("Invalidate the key cache")
+	InvalidateRowCacheVerb     = command("invalidaterowcache", relayed, invalidate(operations.RowCache)).offered("Invalidate the row cache")
+	SetCompactionThresholdVerb = command("setcompactionthreshold", relayed, setThresholds)
+	RebuildIndexVerb           = command("rebuild_index", detached|undrained|heavy, rebuildIndex)
+	CheckTablesVerb            = query("checktables", relayedReport, checkTables)
 	DataPathsVerb              = query("datapaths", harmless, dataPaths)
-	RangeKeySampleVerb         = query("rangekeysample", 0, keySample)
+	RangeKeySampleVerb         = query("rangekeysample", relayedReport, keySample)
 	ViewBuildStatusVerb        = query("viewbuildstatus", harmless, viewBuildStatus)
-	ReplayBatchLogVerb         = command("replaybatchlog", undrained, replayBatches).offered("Replay the logged batches whose coordinators have not finished them")
-	ImportVerb                 = query("import", logged|detached|undrained, importTables)
+	ReplayBatchLogVerb         = command("replaybatchlog", undrained|relayed, replayBatches).offered("Replay the logged batches whose coordinators have not finished them")
+	ImportVerb                 = query("import", logged|detached|undrained|relayed, importTables)
 )
 
 // ThresholdArguments are the arguments of setcompactionthreshold.

@@ -8,5 +8,5 @@ import (
 // implement them, so their handlers come from Options.Extra.
 var (
 	MigrationStepVerb   = declare[operations.MigrationStep, operations.MigrationResult]("migrationstep", logged|lasting)
-	MigrationStatusVerb = declare[Nothing, operations.MigrationStatus]("migrationstatus", 0)
+	MigrationStatusVerb = declare[Nothing, operations.MigrationStatus]("migrationstatus", relayedReport)
 )

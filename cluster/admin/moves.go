@@ -38,7 +38,7 @@ var (
 	ResumeBootstrapVerb = query("resumebootstrap", logged|lasting|reachable, resumeBootstrap)
 	MoveVerb            = command("move", detached|reachable, move)
 	CancelMoveVerb      = command("cancelmove", lasting|reachable, cancelMove)
-	RebuildVerb         = command("rebuild", detached|reachable, rebuild)
+	RebuildVerb         = command("rebuild", detached|reachable|heavy, rebuild)
 	DecommissionVerb    = warningCommand("decommission", detached|reachable, decommission)
 	RemoveNodeVerb      = query("removenode", logged|detached, removeNode)
 	AssassinateVerb     = warningCommand("assassinate", detached|reachable, assassinate).offered("Forcefully remove a dead node without re-replicating any data. Use as a last resort if you cannot removenode")

@@ -2,9 +2,9 @@ package admin
 
 // These verbs show and stop the work of clients. Their handlers come from Options.Extra.
 var (
-	QueriesVerb     = declare[Nothing, Queries]("queries", 0)
+	QueriesVerb     = declare[Nothing, Queries]("queries", relayedReport)
 	CancelQueryVerb = declare[QueryID, Nothing]("cancelquery", logged)
-	DisconnectVerb  = declare[Disconnection, Disconnected]("disconnect", logged)
+	DisconnectVerb  = declare[Disconnection, Disconnected]("disconnect", logged|relayed)
 )
 
 // Queries lists the statements that a node coordinates, oldest first.

@@ -28,13 +28,13 @@ type Repairer interface {
 // These are the admin operations (verbs) that call the methods of the interface Repairer.
 var (
 	RepairSummaryVerb    = query("repairsummary", harmless, repairSummary)
-	RepairVerb           = query("repair", logged|reachable, repair)
+	RepairVerb           = query("repair", logged|reachable|heavy, repair)
 	RepairProgressVerb   = query("repairprogress", harmless|lasting, repairProgress)
 	RepairsVerb          = query("repairs", harmless, listRepairs)
 	CancelRepairVerb     = command("cancelrepair", 0, cancelRepair)
 	AutoRepairStatusVerb = query("autorepairstatus", harmless, repairSchedule)
-	PauseAutoRepairVerb  = command("pauseautorepair", 0, pauseRepairs(true)).offered("Pause the schedule of repairs of this node")
-	ResumeAutoRepairVerb = command("resumeautorepair", 0, pauseRepairs(false)).offered("Resume the schedule of repairs of this node")
+	PauseAutoRepairVerb  = command("pauseautorepair", relayed, pauseRepairs(true)).offered("Pause the schedule of repairs of this node")
+	ResumeAutoRepairVerb = command("resumeautorepair", relayed, pauseRepairs(false)).offered("Resume the schedule of repairs of this node")
 )
 
 // RepairStarted names a repair that has begun.

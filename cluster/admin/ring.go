@@ -37,7 +37,7 @@ var (
 	GossipInfoVerb      = query("gossipinfo", harmless, gossipInfo)
 	FailureDetectorVerb = query("failuredetector", harmless, failureDetector)
 	GetEndpointsVerb    = query("getendpoints", harmless, getEndpoints)
-	GetSSTablesVerb     = query("getsstables", 0, getSSTables)
+	GetSSTablesVerb     = query("getsstables", relayedReport, getSSTables)
 )
 
 // Status is the answer to nodetool status.

@@ -22,9 +22,9 @@ type Sampler interface {
 
 // These are the admin operations (verbs) that call the methods of the interface Sampler.
 var (
-	ProfileLoadVerb  = query("profileload", lasting, profileLoad)
-	StopSamplingVerb = command("stopsampling", 0, stopSampling)
-	ListSamplingVerb = query("listsampling", 0, listSampling)
+	ProfileLoadVerb  = query("profileload", lasting|relayedReport, profileLoad)
+	StopSamplingVerb = command("stopsampling", relayed, stopSampling)
+	ListSamplingVerb = query("listsampling", relayedReport, listSampling)
 )
 
 // Samplers lists the names of the samplers, in the order of sampler.Kind.

@@ -18,7 +18,7 @@ type Tuner interface {
 // These verbs read and change a setting by its name.
 var (
 	GetSettingVerb = query("getsetting", harmless, getSetting)
-	SetSettingVerb = command("setsetting", 0, setSetting)
+	SetSettingVerb = command("setsetting", relayed, setSetting)
 )
 
 // Setting serves as both the arguments and the answer of getsetting and setsetting.

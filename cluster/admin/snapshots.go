@@ -24,9 +24,9 @@ type Snapshotter interface {
 
 // These are the admin operations (verbs) that call the methods of the interface Snapshotter.
 var (
-	SnapshotVerb      = command("snapshot", detached, snapshot)
+	SnapshotVerb      = command("snapshot", detached|relayed, snapshot)
 	ListSnapshotsVerb = query("listsnapshots", harmless, listSnapshots)
-	ClearSnapshotVerb = warningCommand("clearsnapshot", detached, clearSnapshot)
+	ClearSnapshotVerb = warningCommand("clearsnapshot", detached|relayed, clearSnapshot)
 )
 
 // SnapshotArguments are the arguments of nodetool snapshot. The field Keyspaces selects whole keyspaces, and the field Table narrows a

@@ -26,10 +26,10 @@ var (
 	EnableGossipVerb     = command("enablegossip", undrained, switchGossip(true)).offered("Reenable gossip")
 	DisableGossipVerb    = command("disablegossip", 0, switchGossip(false)).offered("Disable gossip (effectively marking the node down)")
 	StatusBinaryVerb     = query("statusbinary", harmless, nativeRunning)
-	EnableBinaryVerb     = command("enablebinary", lasting, enableNative).offered("Reenable native transport (binary protocol)")
+	EnableBinaryVerb     = command("enablebinary", lasting|relayed, enableNative).offered("Reenable native transport (binary protocol)")
 	DisableBinaryVerb    = command("disablebinary", detached, disableNative).offered("Disable native transport (binary protocol)")
 	GetLoggingLevelsVerb = query("getlogginglevels", harmless, getLevels)
-	SetLoggingLevelVerb  = command("setlogginglevel", 0, setLevel)
+	SetLoggingLevelVerb  = command("setlogginglevel", relayed, setLevel)
 )
 
 // Running is the answer to statusgossip and statusbinary.

@@ -20,8 +20,8 @@ type Undoer interface {
 
 // These are the admin operations (verbs) that call the methods of the interface Undoer.
 var (
-	UndoPastVerb = query("undopast", lasting|undrained, undoPast)
-	UndoCopyVerb = command("undocopy", lasting|undrained, undoCopy)
+	UndoPastVerb = query("undopast", lasting|undrained|relayedReport, undoPast)
+	UndoCopyVerb = command("undocopy", lasting|undrained|relayed, undoCopy)
 	UndoEndVerb  = command("undoend", lasting|undrained, undoEnd)
 )
 

@@ -13,7 +13,7 @@ import (
 // group, such as repair.go. The server and nodetool both use that declaration.
 
 // traits are flags that say how the server treats an admin operation (a verb).
-type traits uint8
+type traits uint16
 
 const (
 	// This flag marks a verb that only reports on the node, shows no rows or keys, and changes nothing. If the node requires logins, only
@@ -31,6 +31,13 @@ const (
 	// This flag marks a verb that runs only while other nodes can see this node. Such a verb is refused while gossip is off. This flag
 	// implies the flag "undrained".
 	reachable
+	// This flag lets nodetool --all-nodes call a verb that changes something. Such a verb must neither take a node out of service, nor
+	// change the ring.
+	relayed
+	// This flag lets nodetool --all-nodes call a verb that changes nothing. The flag "harmless" implies it.
+	relayedReport
+	// This flag marks a verb that reads or rewrites whole tables. nodetool --all-nodes calls it on one group of nodes at a time.
+	heavy
 )
 
 // Spec is the part of a Verb that does not depend on the Verb's type parameters.
