@@ -85,7 +85,7 @@ func program(w check.Want, env []string, name string, args ...string) ([]check.R
 // wanted returns the arguments that every client's program takes.
 func wanted(w check.Want) []string {
 	attempts := 1
-	if w.Nodes > 1 {
+	if w.Excuses != nil {
 		attempts = check.Attempts
 	}
 	return []string{w.Host, strconv.Itoa(w.Port), strconv.Itoa(w.Version), w.Compression, strconv.Itoa(w.Nodes), strconv.Itoa(attempts)}

@@ -51,7 +51,7 @@ func TestGoClientsOnRing(t *testing.T) {
 	for _, c := range clients()[:2] {
 		results, err := s.run(c, check.Want{Host: s.hosts, Port: s.port, Nodes: s.nodes})
 		for _, r := range complete(results, err) {
-			if r.State == check.Failed || r.State == check.Again && !lost.MatchString(r.Reason) {
+			if r.State == check.Failed {
 				t.Errorf("%s: %s: %s: %s", c.name, r.Name, r.State, r.Reason)
 			}
 		}

@@ -115,11 +115,6 @@ func (t *table) add(r *row, want check.Want, results []check.Result, err error) 
 			}
 		case check.Again:
 			t.notes = append(t.notes, fmt.Sprintf("%s again %s: %s", where, res.Name, res.Reason))
-			if !lost.MatchString(res.Reason) {
-				c.failed++
-				t.failed++
-				t.notes[len(t.notes)-1] += " (FAILED: not caused by the killed node)"
-			}
 		default:
 			c.failed++
 			t.failed++

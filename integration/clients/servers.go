@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/integration/clients/check"
@@ -75,11 +76,13 @@ func (s *servers) run(c client, want check.Want) ([]check.Result, error) {
 	node := rand.IntN(ringNodes)
 	done := make(chan error, 1)
 	begun := false
+	var killed atomic.Bool
+	want.Excuses = func(reason string) bool { return killed.Load() && lost.MatchString(reason) }
 	want.Told = func(r check.Result) {
 		if !begun && r.Name == after {
 			begun = true
 			fmt.Fprintf(os.Stderr, "killing node %d after %s\n", node+1, after)
-			go func() { done <- s.lose(node) }()
+			go func() { done <- s.lose(node, &killed) }()
 		}
 	}
 	results, err := c.run(want)
@@ -92,9 +95,10 @@ func (s *servers) run(c client, want check.Want) ([]check.Result, error) {
 	return results, err
 }
 
-// lose kills a node after a short random time and starts it again about a second later.
-func (s *servers) lose(node int) error {
+// lose kills a node after a short random time and starts it again about a second later. It sets the flag just before the kill.
+func (s *servers) lose(node int, killed *atomic.Bool) error {
 	time.Sleep(rand.N(200 * time.Millisecond))
+	killed.Store(true)
 	if err := s.ring.Kill(node); err != nil {
 		return err
 	}

@@ -6,7 +6,8 @@
 // tabs.
 //
 // On a cluster of several nodes, one may be killed during the run. A driver does not retry a statement that is not
-// idempotent, so a check that fails then is repeated, up to Attempts times; a line with `again` gives the reason.
+// idempotent, so a check that fails then is repeated, up to Attempts times; a line with `again` gives the reason. Such a line counts as a
+// failure unless Want.Excuses accepts that reason.
 package check
 
 import (
@@ -69,9 +70,13 @@ type Want struct {
 	Nodes int
 	// Told, unless nil, is called with each result as soon as there is one.
 	Told func(Result)
+	// Excuses, unless nil, reports whether a killed node explains a failure. No other failure may be repeated.
+	Excuses func(reason string) bool
 }
 
-// Attempts is how often a check that fails is tried on a cluster of several nodes. AttemptPause is the time between two
+func (w Want) excuses(r Result) bool { return w.Excuses != nil && w.Excuses(r.Reason) }
+
+// Attempts is how often a check is tried whose failures are excused. AttemptPause is the time between two
 // attempts, in which a node can come back.
 const (
 	Attempts     = 5
@@ -110,7 +115,7 @@ func (w Want) Run(checks map[string]func() error) []Result {
 			continue
 		}
 		r := one(name, f)
-		for attempt := 1; r.State == Failed && w.Nodes > 1 && attempt < Attempts; attempt++ {
+		for attempt := 1; r.State == Failed && w.excuses(r) && attempt < Attempts; attempt++ {
 			tell(Result{name, Again, r.Reason})
 			time.Sleep(AttemptPause)
 			r = one(name, f)
@@ -157,9 +162,13 @@ func (w Want) Parse(r io.Reader) []Result {
 	for lines.Scan() {
 		parts := strings.SplitN(lines.Text(), "\t", 3)
 		if len(parts) >= 2 && slices.Contains([]string{OK, Failed, Cannot, Again}, parts[1]) {
-			out = append(out, Result{parts[0], parts[1], strings.Join(parts[2:], "")})
+			result := Result{parts[0], parts[1], strings.Join(parts[2:], "")}
+			if result.State == Again && !w.excuses(result) {
+				result.State = Failed
+			}
+			out = append(out, result)
 			if w.Told != nil {
-				w.Told(out[len(out)-1])
+				w.Told(result)
 			}
 		}
 	}
