@@ -7,6 +7,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -152,34 +153,41 @@ func (x *trial) run(t *testing.T, protected bool) (failures []string) {
 	return failures
 }
 
-// TestNoHarm runs the same load under the same fault with and without the protections. If nothing fails without them, nothing may fail
-// with them.
+// failedRuns does a number of runs, and returns the first failure of each run that has any.
+func (x *trial) failedRuns(t *testing.T, runs int, protected bool) (firsts []string) {
+	for range runs {
+		if failures := x.run(t, protected); len(failures) > 0 {
+			firsts = append(firsts, failures[0])
+		}
+	}
+	return firsts
+}
+
+// TestNoHarm runs the same load under the same fault a fixed number of times with and without the protections. The protections must not
+// let clearly more runs fail. The failure detector's timing is random, so a fault near its limit fails some runs of both kinds.
 func TestNoHarm(t *testing.T) {
 	harness.Tier2(t)
+	runs := harness.ByTier(3, 3, 12)
 	counts := map[string]int{}
-	for seed := range harness.Seeds(t, harness.ByTier(1, 3, 300)) {
+	for seed := range harness.Seeds(t, harness.ByTier(3, 3, 300)) {
 		x := drawTrial(seed)
-		with, without := x.run(t, true), x.run(t, false)
-		// The failure detector's timing is random, so a run near its limit may have been lucky.
-		for again := 0; again < 10 && len(with) > 0 && len(without) == 0 && !x.stopsDisk(); again++ {
-			counts["runs repeated"]++
-			without = x.run(t, false)
-		}
-		// For the same reason, a protected run may have been unlucky. Harm that the protections do occurs again.
-		for again := 0; again < 2 && len(with) > 0 && len(without) == 0 && !x.stopsDisk(); again++ {
-			counts["protected runs repeated"]++
-			with = x.run(t, true)
-		}
+		with, without := x.failedRuns(t, runs, true), x.failedRuns(t, runs, false)
+		t.Logf("seed %d: of %d runs, %d fail with the protections and %d without", seed, runs, len(with), len(without))
+		// If no run fails without the protections, this is one of three runs, or four of twelve.
+		harmful := runs/3 + 3*len(without)
 		switch {
-		case len(without) > 0:
+		case harmful > runs:
 			counts["fatal"]++
-		case len(with) == 0:
-			counts["harmless"]++
-		case x.stopsDisk():
+		case x.stopsDisk() && len(with) > 0:
 			counts["stopped disk"]++
+		case len(with) < harmful:
+			counts["harmless"]++
 		default:
-			t.Errorf("%d failures come from the protections, the first %s\n%+v", len(with), with[0], x)
+			t.Errorf("the protections let runs fail:\n%s\n%+v", strings.Join(with, "\n"), x)
 		}
 	}
 	t.Log(counts)
+	if counts["harmless"] == 0 && !t.Failed() {
+		t.Error("no trial could be judged")
+	}
 }
