@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -26,7 +27,18 @@ func (p pipeTo) IsUp(string) bool      { return !p.down }
 func (p pipeTo) DialAdmin(string) (net.Conn, error) {
 	near, far := net.Pipe()
 	p.target.ServePeer(netip.MustParseAddrPort("10.0.0.1:7000"), far)
-	return near, nil
+	return lenient{near}, nil
+}
+
+// lenient takes writes after the other end has closed, as a socket does. A target that refuses a call does not wait for its body.
+type lenient struct{ net.Conn }
+
+func (c lenient) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	if errors.Is(err, io.ErrClosedPipe) {
+		return len(p), nil
+	}
+	return n, err
 }
 
 type recorder struct{ *httptest.ResponseRecorder }
