@@ -30,21 +30,17 @@ import (
 // A node never changes a folder that is not its own. To find out who owns a folder, the node only reads. It creates or locks no file
 // before that.
 
-// InitMark is a file that marks a new node's initialization as unfinished. It may be created before the node's own
-// files.
-const InitMark = "init.pending"
-
-// freshNames are the file names that the folder of a new node may contain. An interrupted start leaves some of them behind, and an empty
-// volume has lost+found. Any other name means that the folder belongs to somebody else, unless vfs.IsClutter says that the name can be
-// ignored.
-var freshNames = []string{
-	"lost+found", LockName, InitMark, smallfile.Format.Name, smallfile.Format.Name + ".new", smallfile.LogPlace.Name, smallfile.LogPlace.Name + ".new",
-	metadataName, metadataName + ".new", smallfile.Protections.Name, smallfile.Protections.Name + ".new",
+// isFresh reports whether the folder of a new node may contain a name. An interrupted start leaves some files behind, and an empty volume
+// has lost+found. Any other name means that the folder belongs to somebody else, unless vfs.IsClutter says that the name can be ignored.
+func isFresh(name string) bool {
+	isLeftBehind := func(f smallfile.File) bool { return f.Fresh && (f.Matches(name) || isUnfinishedSave(f, name)) }
+	return name == "lost+found" || vfs.IsClutter(name) || slices.ContainsFunc(smallfile.Catalogue(), isLeftBehind)
 }
 
-func isFresh(name string) bool {
-	isMark, _ := path.Match(logfolder.ImageMark, name) // the pattern is well-formed
-	return isMark || slices.Contains(freshNames, name) || vfs.IsClutter(name)
+// isUnfinishedSave reports whether a name belongs to a file that was about to replace one of the given kind.
+func isUnfinishedSave(f smallfile.File, name string) bool {
+	replaced, unfinished := strings.CutSuffix(name, ".new")
+	return unfinished && f.Replaced && f.Matches(replaced)
 }
 
 // usedNames returns those names in dir that the folder of a new node may not contain. An empty folder for the commit log is allowed,
@@ -348,16 +344,12 @@ func (n *Node) takeLog(ctx context.Context, r *nodeRestore) error {
 // removeUnfinishedSaves deletes the files that were about to replace one of the node's own when it crashed. They have the suffix ".new",
 // and nothing reads them. The caller has locked the data folder, and has written nothing yet.
 func (o *Options) removeUnfinishedSaves() {
-	own := sliceutil.Append([]string{metadataName, InitMark, "init.progress", "*.journal", "*.cache", "*.mark"}, smallfile.All, func(f smallfile.File) string { return f.Name })
+	own := smallfile.Catalogue()
 	dirs := sliceutil.Map([]string{"", "commitlog", "saved_caches", "cdc_raw", "hints", notice.DirName}, func(name string) string { return path.Join(o.Dir, name) })
 	for _, dir := range sliceutil.Append(dirs, o.externalFolders(), func(b externalFolder) string { return b.dir }) {
 		names, _ := o.FS.List(dir) // most of the folders are optional
 		for _, name := range names {
-			replaced, unfinished := strings.CutSuffix(name, ".new")
-			if unfinished && slices.ContainsFunc(own, func(pattern string) bool {
-				matches, _ := path.Match(pattern, replaced) // the patterns are well-formed
-				return matches
-			}) {
+			if slices.ContainsFunc(own, func(f smallfile.File) bool { return isUnfinishedSave(f, name) }) {
 				_ = o.FS.Remove(path.Join(dir, name)) // the next start tries again
 			}
 		}

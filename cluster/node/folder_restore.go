@@ -35,7 +35,7 @@ import (
 // system.peers when they restore into another cluster.
 
 // replacedName is the file in which a restore keeps the metadata log that it has replaced.
-const replacedName = metadataName + ".replaced"
+var replacedName = metadataName + ".replaced"
 
 // savedSchema is the schema as a snapshot carries it, encoded as JSON.
 type savedSchema struct {

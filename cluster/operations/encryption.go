@@ -1,7 +1,9 @@
 package operations
 
+import "github.com/helenusdb/helenus/storage/smallfile"
+
 // AwayMark is the name of an empty file that a node leaves in a data directory whose disk is not mounted.
-const AwayMark = "disk.away"
+var AwayMark = smallfile.AwayMark
 
 // AwayWarning says that the files of a data directory could not be counted, and what ends that state.
 func AwayWarning(dir string) string {

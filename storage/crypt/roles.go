@@ -2,9 +2,9 @@ package crypt
 
 import (
 	"path"
-	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -12,7 +12,7 @@ import (
 type Role uint8
 
 const (
-	// Unknown is the role of a file that no list below names. It is encrypted if the node creates it. But a plain file of this role may
+	// Unknown is the role of a file that the catalogue lacks or calls unmanaged. It is encrypted if the node creates it. But a plain file of this role may
 	// belong to the operator, so it is neither counted nor rewritten.
 	Unknown Role = iota
 	// AlwaysPlain is the role of a file that has no user data, and that programs without the key must be able to read.
@@ -25,37 +25,26 @@ const (
 	Record
 )
 
-// These lists hold the patterns of the names that have a role, as in path.Match.
-var (
-	alwaysPlain = []string{
-		"helenus.format", "helenus.home", "data.directories", "room.reserve", "node.lock", "init.pending", "init.progress", "last.backup", "protections",
-		"commitlog.place",
-	}
-	working = []string{
-		"commitlog-*.log", "*.journal", "metadata.log", "*.hints", "changes-*.log", "*.journal.size", "keys.cache", "rows.cache", "node.life", "node.clock",
-		"longest-ttl.json", "arrivals.json", "counter-ids.json", "lost-rows.*", "origin.login", "restore.pending", "snapshot-*.pending",
-	}
-	records = []string{"manifest.json", "manifest.json.tmp", "schema.cql", "audit-*.log", "audit-*.jsonl", "queries-*.fql", "metadata.log.*"}
-)
+// catalogue is kept, because each opening of a file needs it.
+var catalogue = smallfile.Catalogue()
+
+var roles = map[smallfile.Encryption]Role{
+	smallfile.Renewed: Working, smallfile.Never: AlwaysPlain, smallfile.Once: Record, smallfile.Unmanaged: Unknown,
+}
 
 // roleOf returns the role of a file. A file that is about to replace another one has the role of that file.
 func roleOf(name string) Role {
 	base := strings.TrimSuffix(path.Base(name), ".new")
-	among := func(patterns []string) bool {
-		return slices.ContainsFunc(patterns, func(pattern string) bool {
-			matches, _ := path.Match(pattern, base) // the patterns are well-formed
-			return matches
-		})
-	}
 	switch {
-	case vfs.IsClutter(base), slices.Contains(alwaysPlain, base):
+	case vfs.IsClutter(base):
 		return AlwaysPlain
 	case strings.Contains(base, "-big-") || strings.Contains(base, "-bti-"):
 		return SSTable
-	case among(working):
-		return Working
-	case among(records):
-		return Record
+	}
+	for _, f := range catalogue {
+		if f.Matches(base) {
+			return roles[f.Encryption]
+		}
 	}
 	return Unknown
 }

@@ -1,6 +1,7 @@
-// Package smallfile lists the small files in which a node keeps its state, and loads and saves them. Such a file is always read and
-// written whole. Logs, journals, SSTables and empty marks are not listed. The sweep over damaged files and the table in docs/recovery.md
-// follow the list.
+// Package smallfile is the catalogue of a node's files. The encryption, the check of a new folder and the cleaning at a start follow it.
+//
+// The package also loads and saves the small files in which a node keeps its state. Such a file is always read and written whole. The sweep
+// over damaged files and the table in docs/recovery.md follow the list of those files.
 package smallfile
 
 import (
@@ -14,10 +15,16 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// File describes a small file.
+// File describes a kind of file. Only small files have a limit, a checksum and a policy.
 type File struct {
 	// Name is the file's name in its folder. If several files share the description, a star stands for the part that varies.
 	Name string
+	// Encryption says how a node that has keys treats the file.
+	Encryption Encryption
+	// Fresh says that the folder of a new node may hold the file, because an interrupted first start can leave it behind.
+	Fresh bool
+	// Replaced says that the file is first written under its name with the ending ".new". A start removes such leftovers.
+	Replaced bool
 	// Limit is the size in bytes above which the file is not loaded. Save does not check it.
 	Limit int64
 	// clipped says that a file above the limit is loaded up to the limit, so that it counts as damaged and not as unreadable.
@@ -62,6 +69,12 @@ func (e damageError) Unwrap() error { return e.error }
 func (f File) Named(name string) File {
 	f.Name = name
 	return f
+}
+
+// Matches reports whether a name without a folder belongs to this kind of file.
+func (f File) Matches(name string) bool {
+	matches, _ := path.Match(f.Name, name) // the patterns are well-formed
+	return matches
 }
 
 // Path returns the path of the file in a folder.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -66,8 +67,19 @@ func TestDamage(t *testing.T) {
 func TestAllIsComplete(t *testing.T) {
 	source, err := os.ReadFile("list.go")
 	check(t, err)
-	if n := bytes.Count(source, []byte("= File{")); n != len(All) {
+	if n := bytes.Count(source, []byte("File{")); n != len(All) {
 		t.Errorf("All has %d of %d files", len(All), n)
+	}
+}
+
+// TestCatalogueIsUnambiguous checks that no entry is hidden by an earlier one.
+func TestCatalogueIsUnambiguous(t *testing.T) {
+	all := Catalogue()
+	for i, f := range all {
+		example := strings.ReplaceAll(f.Name, "*", "1")
+		if first := slices.IndexFunc(all, func(g File) bool { return g.Matches(example) }); first != i {
+			t.Errorf("%s matches entry %d in place of %d", example, first, i)
+		}
 	}
 }
 

@@ -5,16 +5,16 @@ import (
 	"log/slog"
 	"path"
 
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // A repair can make up for a lost hint, unless the hint is the only copy of a write at ANY. While the folder may hold such a hint, a file
 // whose hints cannot all be delivered is renamed instead of deleted. ReadAll still reads it.
-const (
-	// lastCopyName is the name of an empty file, which exists while the folder may hold the only copy of a write.
-	lastCopyName = "last-copy.mark"
-	asidePrefix  = "undelivered-"
-)
+const asidePrefix = "undelivered-"
+
+// lastCopyName is the name of an empty file, which exists while the folder may hold the only copy of a write.
+var lastCopyName = smallfile.LastCopyMark
 
 // ErrExpired is the result of Env.Call for a hint that is too old to be delivered, wholly or in part.
 var ErrExpired = errors.New("the hint is older than gc_grace_seconds")

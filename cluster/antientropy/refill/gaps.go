@@ -27,7 +27,7 @@ import (
 
 // markName is the name of an empty file next to smallfile.LostRows, the list of ranges with lost rows. If only the empty file exists, the
 // list itself has been lost. Both files are removed once no rows are missing.
-const markName = "lost-rows.mark"
+var markName = smallfile.LostRowsMark
 
 // Cause says why a node has lost rows of all its tables.
 type Cause string

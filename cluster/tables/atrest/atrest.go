@@ -15,12 +15,13 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/storage/crypt"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // MarkName is the name of an empty file in the data folder. It exists from the beginning of nodetool reencrypt until its success, so that
 // the next start goes on with it.
-const MarkName = "reencrypt.pending"
+var MarkName = smallfile.ReencryptMark
 
 // Options tell a Service about its node.
 type Options struct {

@@ -49,7 +49,7 @@ func rekeySteps() []step {
 
 // These kinds of files stay plain, and these are always empty.
 var (
-	plainKinds = []string{"format", "directories", "home", "log-place", "log-mark", "last-backup", "protections"}
+	plainKinds = []string{"format", "directories", "home", "log-place", "log-mark", "last-backup", "protections", "init-record"}
 	emptyKinds = []string{"lock", "reserve", "heartbeat", "repairs-paused", "staging-mark", "receipt", "reencrypt-mark", "away-mark", "stand-in-label"}
 )
 
@@ -58,7 +58,7 @@ var (
 func TestEachKindHasRole(t *testing.T) {
 	const table = "nb-1-big-Data.db"
 	examples := strings.NewReplacer("hints/*", "x.hints", "n?-*", table, "damaged/*", table, "backups/*", table, "staging/*/*/*", table, "unused/*/*", table,
-		".journal*", ".journal", "*-", "nb-1-big-", "*", "1")
+		"lost-rows.*", "lost-rows.json", ".journal*", ".journal", "*-", "nb-1-big-", "*", "1")
 	for _, k := range kinds {
 		disk, name, found := vfs.NewMem(), "d/"+path.Base(examples.Replace(k.pattern)), false
 		if err := errors.Join(disk.MkdirAll("d"), vfs.WriteFile(disk, name, []byte("x")),

@@ -85,6 +85,7 @@ var kinds = withSmallFiles([]kind{
 	{name: "stand-in-label", pattern: "standin.*", beyond: "it is empty; TestDiskComesBack in integration/encryption has it"},
 	{name: "protections", pattern: smallfile.Protections.Name, beyond: "a start rewrites it, and needs it only if a security setting is empty or missing"},
 	{name: "last-backup", pattern: smallfile.LastBackup.Name, beyond: "only helenus backup has it written; TestRecord in cluster/instance/lastbackup damages it"},
+	{name: "init-record", pattern: smallfile.InitRecord.Name, beyond: "only the images write it, and it only decides on a warning"},
 	{name: "history", pattern: "history-*.journal", spared: "its loss is not announced; TestDamage in cluster/admin/history damages it"},
 	{name: "home", pattern: smallfile.Home.Name, scene: folders},
 	{name: "log-place", pattern: smallfile.LogPlace.Name, scene: folders},

@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/smallfile"
 )
 
 // schedule holds this node's repair schedule and the goroutine that runs it.
@@ -27,9 +28,10 @@ type schedule struct {
 	due  bool // a call of Look is pending (see lookSoon)
 }
 
+// PausedMark is the name of an empty file in the node's folder. The file exists while the repair schedule is paused.
+var PausedMark = smallfile.PausedMark
+
 const (
-	// PausedMark is the name of an empty file in the node's folder. The file exists while the repair schedule is paused.
-	PausedMark = "repairs-paused"
 	// restShare sets the length of the pause after each step of a scheduled repair. The pause is restShare times as long as the node has
 	// worked on the step, so a busy node does less repair work. Time spent waiting for other replicas does not count as work, so distant
 	// replicas do not lengthen the pauses.

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -54,9 +54,9 @@ const rejectedWord = "rejected "
 
 const maxMarkBytes = 1 << 16
 
-func (m *mark) path() string { return path.Join(m.dir, node.InitMark) }
+func (m *mark) path() string { return path.Join(m.dir, smallfile.InitMark) }
 
-func (m *mark) quickPath() string { return path.Join(m.dir, "init.progress") }
+func (m *mark) quickPath() string { return path.Join(m.dir, smallfile.InitProgressMark) }
 
 func (m *mark) exists() bool {
 	_, err := m.fs.Stat(m.path())

@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/management"
+	"github.com/helenusdb/helenus/storage/smallfile"
 )
 
 // This file has the behavior of the container image under cass-operator. Source: k8ssandra/cass-operator, construct_podtemplatespec.go.
@@ -30,7 +31,7 @@ func serveManaged(ctx context.Context, cfg *config.Config, f *Flags, log *slog.L
 	}
 	api, err := management.New(management.Options{
 		StartMark: filepath.Join(os.TempDir(), "helenus-start-order"), LeaveMark: filepath.Join(cfg.DataDir, "decommission.requested"),
-		HandOverMark: filepath.Join(cfg.DataDir, "decommission.done"), Log: log,
+		HandOverMark: filepath.Join(cfg.DataDir, smallfile.HandOverMark), Log: log,
 	})
 	if err != nil {
 		return err
