@@ -61,6 +61,7 @@ import (
 	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/smallfile"
 )
 
 // Node is one member of a cluster. It starts and stops its parts, and passes changes of the metadata on to them. Each part owns
@@ -98,41 +99,40 @@ type Node struct {
 	Clocks    *clockpart.Service
 
 	// These fields are set at stageAssembled.
-	engine        *storage.Engine
-	events        *tableevents.Log
-	store         *localdata.Store
-	viewRecords   *viewbuild.Records
-	suspects      *healthpart.Suspects
-	replica       *replica.Replica
-	coord         *coordinator.Coordinator
-	runner        *transaction.Runner
-	ballots       *ballots.Fetcher
-	bar           *migrationbar.Bar
-	importRepairs *repairpart.ImportRepairs
-	transactions  *transactionpart.Host
-	generated     *system.Tables // the system tables whose rows are computed on each read
-	Proxy         *proxy.Proxy
-	Schemas       *schemachange.Changer
-	Truncator     *truncation.Truncator
-	Views         *viewbuild.Builder
-	ViewChecks    *viewcheck.Checker
-	Largest       *largest.Finder
-	Gossiper      *gossippart.Gossiper
-	Health        *healthpart.Service
-	Hints         *hintpart.Service
-	Clients       *clients.Service
-	Members       *membership.Service
-	Founding      *founding.Service
-	Refills       *refillpart.Service
-	Repairs       *repairpart.Service
-	Tables        *tableops.Service
-	Settings      *settingsService
-	Reporter      *report.Reporter
-	Sampling      *sampling.Service
-	Inspector     *report.Inspector
-	Feeds         *feedpart.Host
-	Rewind        *rewind.Member
-	Migration     *migrationpart.Port
+	engine       *storage.Engine
+	events       *tableevents.Log
+	store        *localdata.Store
+	viewRecords  *viewbuild.Records
+	suspects     *healthpart.Suspects
+	replica      *replica.Replica
+	coord        *coordinator.Coordinator
+	runner       *transaction.Runner
+	ballots      *ballots.Fetcher
+	bar          *migrationbar.Bar
+	transactions *transactionpart.Host
+	generated    *system.Tables // the system tables whose rows are computed on each read
+	Proxy        *proxy.Proxy
+	Schemas      *schemachange.Changer
+	Truncator    *truncation.Truncator
+	Views        *viewbuild.Builder
+	ViewChecks   *viewcheck.Checker
+	Largest      *largest.Finder
+	Gossiper     *gossippart.Gossiper
+	Health       *healthpart.Service
+	Hints        *hintpart.Service
+	Clients      *clients.Service
+	Members      *membership.Service
+	Founding     *founding.Service
+	Refills      *refillpart.Service
+	Repairs      *repairpart.Service
+	Tables       *tableops.Service
+	Settings     *settingsService
+	Reporter     *report.Reporter
+	Sampling     *sampling.Service
+	Inspector    *report.Inspector
+	Feeds        *feedpart.Host
+	Rewind       *rewind.Member
+	Migration    *migrationpart.Port
 
 	facts atomic.Pointer[report.Facts]
 	// resolving lets closePeers wait for the goroutine that runs followSeeds.
@@ -148,11 +148,11 @@ type Node struct {
 // DefaultTokensForRF is the default of allocate_tokens_for_local_replication_factor.
 const DefaultTokensForRF = 3
 
-const (
+var (
 	// metadataName is the name of the metadata log in the node's folder. The log holds the node's identity and the cluster's metadata.
-	metadataName = "metadata.log"
+	metadataName = smallfile.MetadataLog
 	// LockName is the file that keeps a second process out of the folder.
-	LockName = "node.lock"
+	LockName = smallfile.LockName
 )
 
 // Close makes what was written durable and closes the node. No other call may be in flight or follow.

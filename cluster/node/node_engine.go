@@ -56,9 +56,9 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	}
 	replaces := last == nil && n.opts.peers().Replace.IsValid()
 	if replaces || n.opts.Storage.Restored || n.opts.Rewind != nil || stats.LogLost || len(stats.Replaced)+len(stats.Overwritten) > 0 {
-		n.ViewChecks.Suspect(n.engine.Tables()...)
+		n.Tables.FoundChanged(n.engine.Tables())
 	}
-	n.ViewChecks.Suspect(stats.Taken...)
+	n.Tables.FoundChanged(stats.Taken)
 	return n.startWork(&stats)
 }
 
@@ -194,8 +194,7 @@ func (n *Node) startWork(stats *storage.Stats) error {
 	if n.Refills.StartRefills(); n.peers != nil {
 		n.life.Go(n.Members.SettleDebts)
 		n.life.Go(n.ballots.RecoverPromises)
-		n.life.Go(n.Tables.DropAllForeign)
-		n.life.Go(n.importRepairs.Run)
+		n.life.Go(n.Tables.FinishFollowUps)
 	}
 	if n.opts.Dir != "" {
 		n.clock.SetLeavesNoFiles()

@@ -174,7 +174,6 @@ func (n *Node) assembleUpkeep() {
 		Retention: n.retention, Dir: n.opts.Dir, FS: n.opts.FS, Settings: n.settings,
 		Log: n.opts.Log, Partitioner: n.opts.Partitioner, SweepWindow: n.opts.sweepWindow(),
 	})
-	n.importRepairs = repairpart.NewImportRepairs(n.Repairs)
 	whole := func(w stream.Want) error { return n.Refills.CheckNoGaps(w) }
 	n.Members = membership.New(membership.Options{
 		Life: n.life, Self: n.self, Cluster: n.view, Meta: n.meta, AskToSync: n.Repairs.AskToSync, Peers: n.peers, Clock: n.clock, UUIDs: n.uuids,
@@ -212,7 +211,7 @@ func (n *Node) assembleUpkeep() {
 	n.Tables = tableops.New(tableops.Options{
 		Life: n.life, Self: n.self, Cluster: n.view, Clock: n.clock, Engine: n.engine, Store: n.store, Replica: n.replica,
 		Coordinator: n.coord, Gaps: n.gaps, Events: n.events, Bar: n.bar, Disks: n.disks.Set,
-		Debts: n.Members.Debts, Encryption: n.Encryption, Gossiper: n.Gossiper, ImportRepairs: n.importRepairs, Members: n.Members,
+		Debts: n.Members.Debts, Encryption: n.Encryption, Gossiper: n.Gossiper, Repairs: n.Repairs, Members: n.Members,
 		MoverData: n.Members.Data, Salvager: n.salvager, Schemas: n.Schemas, Views: n.Views, Damaged: n.opts.Storage.Damaged,
 		ImportSource: n.disks.importSource, Parcel: n.snapshotParcel, SchemaAfterChange: n.SchemaAfterChange, Dir: n.opts.Dir,
 		FS: n.opts.FS, Log: n.opts.Log, Partitioner: n.opts.Partitioner, Settings: n.settings, ViewChecks: n.ViewChecks,

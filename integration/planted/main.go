@@ -42,6 +42,7 @@ const (
 const (
 	coordinatorTests = "./cluster/requests/coordinator"
 	feedTests        = "./cluster/feed"
+	guardTests       = "./internal/nodetests/guardtest"
 	hintTests        = "./cluster/antientropy/hint"
 	moverTests       = "./cluster/topology/mover"
 	paxosTests       = "./cluster/requests/paxos"

@@ -11,4 +11,8 @@ var viewBugs = []bug{
 	{"views: a hidden update asks for no check", "storage/viewarrival.go", "if m.Late &&", "if m.Counter &&", engineTests, "TestHiddenUpdateAsksForCheck"},
 	{"views: a restore repeats later removals", "storage/archive/restore.go", " || removesAfter(m, limit.Time)", "", engineTests, "TestRestoreOfViewUpdates"},
 	{"views: a start forgets an interrupted write", "storage/viewsteps.go", "&& !v.opts.Restored", "&& v.opts.Restored", engineTests, "TestInterruptedDeletion"},
+	{"follow-up: a restore does not wake its repair", "cluster/tables/tableops/backup.go", "ops.followAll(restoreEnded,", "ops.followAll(scrubbed,",
+		guardTests, "TestRestoreWakesItsRepair"},
+	{"follow-up: a kill loses the check of a view", "cluster/tables/tableops/followup.go", "ops.opts.ViewChecks.Suspect(v)", "",
+		guardTests, "TestFollowUpsSurviveKills"},
 }

@@ -256,11 +256,16 @@ func (ops *Service) Restore(ctx context.Context, r operations.RestoreStep) (stat
 			return state, err
 		}
 		defer release()
-		err = area.Import(ctx, func() error { return ops.opts.Views.RefillViews(ctx, t) })
-		ops.opts.Replica.Voter().Distrust()
+		err = area.Import(ctx, func() error {
+			_, err := ops.follow(ctx, restoreArrived, t)
+			return err
+		})
+		if err != nil { // some files may be live all the same
+			ops.followAll(restoreFailed, []*schema.Table{t})
+		}
 	case operations.RestoreEnd:
 		err = area.End(ctx)
-		ops.opts.ViewChecks.Suspect(t)
+		ops.followAll(restoreEnded, []*schema.Table{t})
 	case operations.RestoreTally:
 		var all row.Tally
 		all, err = ops.Tally(ctx, t, r.Now, max(r.Latest, row.LastExpiry))

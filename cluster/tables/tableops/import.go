@@ -30,7 +30,7 @@ func (ops *Service) RestoreLog(ctx context.Context, goal archive.Point, segments
 	stats, err := ops.opts.Engine.Restore(ctx, goal, events, segments)
 	if err == nil && stats.Mutations > 0 {
 		err = events.TakeOver(ctx)
-		ops.opts.ViewChecks.Suspect(ops.opts.Engine.Tables()...)
+		ops.followAll(logReplayed, ops.opts.Engine.Tables())
 	}
 	return stats, err
 }
@@ -57,7 +57,7 @@ func (ops *Service) Import(ctx context.Context, i operations.Import, t *schema.T
 			err = operations.Refused("Nothing was loaded, because %v. Move the files to another folder. %s", err, hiddenAdvice)
 		}
 		if release(); err == nil && r.Imported > 0 {
-			r.Warning, err = ops.afterImport(ctx, t)
+			r.Warning, err = ops.follow(ctx, imported, t)
 		} else if err == nil {
 			r.Warning = ops.unusedNote(t)
 		}
@@ -117,10 +117,8 @@ func (ops *Service) Import(ctx context.Context, i operations.Import, t *schema.T
 			log.Info("Imported", slog.Int("sstables", count))
 		}
 	}
-	// Allow streaming again before the table is repaired. The repair waits for any running move of token ranges. If that move were still
-	// waiting for the import, neither could finish.
 	if release(); r.Imported > 0 {
-		r.Warning, err = ops.afterImport(ctx, t)
+		r.Warning, err = ops.follow(ctx, imported, t)
 	}
 	r.Warning = strings.TrimSpace(strings.Join(append(notes, r.Warning), "\n"))
 	return r, err
@@ -133,20 +131,11 @@ func (ops *Service) RefreshAtStart(t *schema.Table) {
 	count, err := ops.opts.Engine.Transfers().FinishAdoption(ops.opts.Life, t.ID)
 	if err == nil {
 		log.Info("Loaded SSTables that were copied into a table's folder", slog.Int("sstables", count))
-		err = ops.opts.Views.RefillViews(ops.opts.Life, t)
-		ops.opts.ViewChecks.Suspect(t)
+		_, err = ops.follow(ops.opts.Life, copiedIn, t)
 	}
 	if err != nil {
 		log.Error("Cannot load the SSTables that were copied into a table's folder", slog.Any("reason", err))
 	}
-}
-
-func (ops *Service) afterImport(ctx context.Context, t *schema.Table) (warning string, err error) {
-	defer ops.opts.ViewChecks.Suspect(t)
-	ops.opts.Replica.Voter().Distrust()
-	advice, err := ops.dropForeign(ctx, t)
-	err = errors.Join(err, ops.opts.Views.RefillViews(ctx, t))
-	return strings.TrimSpace(advice + "\n" + ops.opts.ImportRepairs.Now(t)), err
 }
 
 // dropForeign removes those imported rows of table t for which this node is not a replica. The node would miss the deletions of such rows.
@@ -189,17 +178,6 @@ func (ops *Service) snapshotFolders(snapshotDir string) (dirs []string) {
 		}
 	}
 	return dirs
-}
-
-// DropAllForeign goes through all tables, and removes the imported rows that this node does not replicate. It runs when the node starts.
-// It thus covers SSTables that were copied in while the node was stopped, and imports that a crash has interrupted.
-func (ops *Service) DropAllForeign() {
-	for _, t := range ops.opts.Engine.Tables() {
-		_, err := ops.dropForeign(ops.opts.Life, t) // the log has the advice
-		if err = ops.opts.Store.UnlessGone(t, err); err != nil && ops.opts.Life.Err() == nil {
-			ops.opts.Log.Error("Imported rows of other nodes were not removed: run nodetool cleanup", slog.String("table", t.Keyspace+"."+t.Name), slog.Any("reason", err))
-		}
-	}
 }
 
 // ImportForeign imports the schema and the SSTables that foreign.Read has found. Tables keep their ids. It resumes an

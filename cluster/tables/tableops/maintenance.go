@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"path"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,6 +30,9 @@ type Service struct {
 	estimating longlock.Disk
 	// lastRestoreStep is when a restore has last called this node, or nil.
 	lastRestoreStep atomic.Pointer[time.Time]
+	// unrepaired has the ids of the tables that FinishFollowUps is to repair, and repairQueued wakes it.
+	unrepaired   sync.Map
+	repairQueued chan struct{}
 }
 
 // SetCompactionThresholds implements admin.Maintainer.

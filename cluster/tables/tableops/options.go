@@ -49,16 +49,16 @@ type Options struct {
 	Bar         *migrationbar.Bar
 	Disks       *disks.Set
 
-	Debts         *handover.Keeper
-	Encryption    *atrest.Service
-	Gossiper      *gossippart.Gossiper
-	ImportRepairs *repairpart.ImportRepairs
-	Members       *membership.Service
-	MoverData     *mover.Data
-	Salvager      *refillpart.Salvager
-	Schemas       *schemachange.Changer
-	Views         *viewbuild.Builder
-	ViewChecks    interface{ Suspect(...*schema.Table) }
+	Debts      *handover.Keeper
+	Encryption *atrest.Service
+	Gossiper   *gossippart.Gossiper
+	Repairs    *repairpart.Service
+	Members    *membership.Service
+	MoverData  *mover.Data
+	Salvager   *refillpart.Salvager
+	Schemas    *schemachange.Changer
+	Views      *viewbuild.Builder
+	ViewChecks interface{ Suspect(...*schema.Table) }
 
 	// Damaged applies disk_failure_policy to a damaged SSTable.
 	Damaged func(error) `nil:"if the policy lets the node go on"`
@@ -78,7 +78,7 @@ type Options struct {
 
 // New returns a node's Service.
 func New(o Options) *Service {
-	return &Service{opts: needs.All(o)}
+	return &Service{opts: needs.All(o), repairQueued: make(chan struct{}, 1)}
 }
 
 // HooksOptions name what the hooks of the engine need.

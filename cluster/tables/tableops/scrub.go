@@ -128,12 +128,12 @@ func (ops *Service) scrubTable(ctx context.Context, m *compaction.Manager, t *sc
 	if err == nil {
 		err = ops.opts.Salvager.GiveUp(t)
 	}
-	// Only a node without peers rebuilds its views. In a ring the lost rows are fetched from other replicas.
-	if err == nil && len(found) > 0 && !ops.opts.Cluster.HasPeers() {
-		err = ops.opts.Views.RenewViews(t)
+	why := scrubbed
+	if err == nil && len(found) > 0 {
+		why = damageLeftOut
 	}
-	ops.opts.ViewChecks.Suspect(t)
-	return found, err
+	_, failure := ops.follow(ctx, why, t)
+	return found, errors.Join(err, failure)
 }
 
 // givenUp describes the damage that a scrub has found in a table, and the gaps that the table had before.

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
 )
@@ -17,8 +19,10 @@ func TestImportTakesSnapshotsOfOneStatement(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			harness.Bubble(t, func(t *testing.T) {
 				ring := []*machine{newMachine(t, 1), newMachine(t, 2), newMachine(t, 3)}
-				for _, m := range ring {
-					m.start(ring[0], settings{})
+				for i, m := range ring {
+					// With equal clocks, nodes that name their own snapshots would agree by chance.
+					ahead := func() time.Time { return time.Now().Add(time.Duration(i) * 20 * time.Millisecond) }
+					m.start(ring[0], settings{change: func(_ *config.Config, o *instance.Options) { o.Wall = ahead }})
 				}
 				first := ring[0]
 				first.must("", createKeyspace, create)

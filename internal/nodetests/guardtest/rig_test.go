@@ -5,6 +5,7 @@ package guardtest
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"maps"
 	"net"
 	"os"
@@ -55,6 +56,8 @@ type machine struct {
 	dial       dialer.Func
 	run        *localring.Process
 	log        site.Log
+	// watch, unless nil, wraps the log handler of each start.
+	watch func(*localring.Process, slog.Handler) slog.Handler
 }
 
 func newMachine(t *testing.T, number int) *machine {
@@ -109,7 +112,11 @@ func (m *machine) try(seed *machine, s settings) error {
 	must(m.t, err)
 	ctx, cancel := context.WithTimeout(m.t.Context(), 10*time.Minute)
 	defer cancel()
-	if err := run.Launch(ctx, cfg, o, &budget, instance.NewLogHandler(&m.log)); err != nil {
+	handler := instance.NewLogHandler(&m.log)
+	if m.watch != nil {
+		handler = m.watch(run, handler)
+	}
+	if err := run.Launch(ctx, cfg, o, &budget, handler); err != nil {
 		return err
 	}
 	m.run = run

@@ -241,9 +241,9 @@ var unmeasured = map[string]string{
 	"joint.go widenWhenPossible ExplainChange": "they read only the metadata and the list of recent statements",
 	"compatibility.go leaveWhenRemoved RenewHeartbeat LogWaits WarnWhileUnreached node_peers.go node_engine.go node_parts.go": "they read no table",
 	"transactions.go tick keepPaxosSmall ballots.RecoverPromises":                                                             "they read only the state of transactions and of Paxos",
-	"refill.go DropAllForeign importRepairs.Run":                                                                              "they run after a loss, an import or a move, and are made of Scrub, Cleanup and repair",
-	"SettleDebts":   "it runs after a hand-over without a copy, and is made of repair and Cleanup",
-	"encryption.go": "a new key changes every file, so its work must follow the size of the node; each SSTable is rewritten as by Upgrade",
+	"refill.go FinishFollowUps": "they run after a loss, an import or a move, and are made of Scrub, Cleanup and repair",
+	"SettleDebts":               "it runs after a hand-over without a copy, and is made of repair and Cleanup",
+	"encryption.go":             "a new key changes every file, so its work must follow the size of the node; each SSTable is rewritten as by Upgrade",
 }
 
 // partOfNode matches the field by which a Node reaches a method of one of its parts.
