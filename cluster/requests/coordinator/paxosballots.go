@@ -3,14 +3,11 @@ package coordinator
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/requests/paxos/hidden"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -82,8 +79,10 @@ func (x *conditionalWrite) decide(it row.Iterator, watch *hidden.Watch, ballot i
 	switch {
 	case err != nil:
 		return nil, false, err
-	case v.Whole || slices.ContainsFunc(x.Ordering.Tested, func(c *schema.Column) bool { return slices.Contains(v.Columns, c.ID) }):
-		return nil, false, cql.Invalidf("The conditional write was not applied, because it would have no effect: %s", x.hiding(v.Late))
+	case v.Late != 0:
+		t := x.Read.Table
+		return nil, false, cql.Invalidf("The conditional write was not applied, because all or a part of it would have no effect: %s.%s has data "+
+			"with the timestamp %d, which lies in the future. Check USING TIMESTAMP and the clocks of the clients", t.Keyspace, t.Name, v.Late)
 	// What hides the second attempt was written while this request ran, so it may count as the later write.
 	case v.Soon != 0 && x.hiddenBy == 0:
 		if x.until(v.Soon) > x.c.timeouts.Load().CAS {
@@ -91,17 +90,8 @@ func (x *conditionalWrite) decide(it row.Iterator, watch *hidden.Watch, ballot i
 		}
 		x.hiddenBy = v.Soon
 		return nil, false, errHidden
-	case v.Late != 0 && x.Ordering.Warn != nil:
-		x.Ordering.Warn("A part of the conditional write has no effect: " + x.hiding(v.Late))
 	}
 	return ms, true, nil
-}
-
-// hiding describes the timestamp of the data that hide a write.
-func (x *conditionalWrite) hiding(timestamp int64) string {
-	t := x.Read.Table
-	return fmt.Sprintf("%s.%s has data with the timestamp %d, which lies in the future. Check USING TIMESTAMP and the clocks of the clients",
-		t.Keyspace, t.Name, timestamp)
 }
 
 // after takes the result of an attempt. It returns how long to pause before the next attempt, or else before the client gets the result.

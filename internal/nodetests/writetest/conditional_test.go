@@ -171,15 +171,16 @@ func TestUncontendedWriteDoesNotWait(t *testing.T) {
 
 // TestPinnedCells runs conditional writes against timestamps that lie an hour ahead.
 func TestPinnedCells(t *testing.T) {
-	const refused, warned, quiet = "refused", "warned", "quiet"
+	const refused, quiet = "refused", "quiet"
 	const pinV, row = "UPDATE ks.t USING TIMESTAMP $t SET v = 9 WHERE k = $k AND c = 0", " WHERE k = $k AND c = 0 "
 	cases := []struct{ pin, write, outcome, want string }{
 		{pinV, "UPDATE ks.t SET v = 2" + row + "IF EXISTS", refused, `{"v": 9, "w": 1}`},
 		{pinV, "UPDATE ks.t SET v = 2, w = 2" + row + "IF v = 9", refused, `{"v": 9, "w": 1}`},
 		{pinV, "DELETE v FROM ks.t" + row + "IF EXISTS", refused, `{"v": 9, "w": 1}`},
 		{pinV, "DELETE FROM ks.t" + row + "IF v = 9", refused, `{"v": 9, "w": 1}`},
-		{pinV, "UPDATE ks.t SET v = 2, w = 2" + row + "IF w = 1", warned, `{"v": 9, "w": 2}`},
-		{pinV, "DELETE FROM ks.t" + row + "IF w = 1", warned, `{"v": 9, "w": null}`},
+		{pinV, "UPDATE ks.t SET v = 2, w = 2" + row + "IF w = 1", refused, `{"v": 9, "w": 1}`},
+		{pinV, "DELETE FROM ks.t" + row + "IF w = 1", refused, `{"v": 9, "w": 1}`},
+		{pinV, "BEGIN BATCH DELETE FROM ks.t WHERE k = $k; UPDATE ks.t SET w = 2" + row + "IF w = 1; APPLY BATCH", refused, `{"v": 9, "w": 1}`},
 		{pinV, "UPDATE ks.t SET w = 2" + row + "IF v = 9", quiet, `{"v": 9, "w": 2}`},
 		{pinV, "UPDATE ks.t SET v = 9, w = 2" + row + "IF v = 9", quiet, `{"v": 9, "w": 2}`},
 		{pinV, "UPDATE ks.t SET v = 2" + row + "IF v = 8", quiet, `{"v": 9, "w": 1}`},
@@ -199,8 +200,6 @@ func TestPinnedCells(t *testing.T) {
 			switch {
 			case hasCode(err, cql.CodeInvalid) && strings.Contains(err.Error(), ahead):
 				outcome = refused
-			case err == nil && len(res.Warnings) == 1 && strings.Contains(res.Warnings[0], ahead):
-				outcome = warned
 			case err == nil && len(res.Warnings) == 0:
 				outcome = quiet
 			}

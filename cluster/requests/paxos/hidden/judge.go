@@ -4,21 +4,16 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Verdict says which parts of a change the stored data would hide. Its zero value means none.
+// Verdict says whether the stored data would hide any part of a change. Its zero value means that they would not.
 type Verdict struct {
 	// Soon is the highest timestamp up to the horizon that would hide a part, or put a new list element out of order. It is 0 if there is none.
 	Soon int64
 	// Late is the highest timestamp beyond the horizon that would hide a part, or 0.
 	Late int64
-	// Columns lists the columns in which timestamps beyond the horizon would hide a part.
-	Columns []schema.ColumnID
-	// Whole is true if timestamps beyond the horizon would hide the whole change.
-	Whole bool
 }
 
 // judging compares one change with the data that a Watch has kept.
@@ -26,8 +21,6 @@ type judging struct {
 	*Watch
 	Verdict
 	horizon int64
-	// effective is true if a part of the change is not hidden beyond the horizon.
-	effective bool
 }
 
 // Judge compares a change with what has been read. The change must have the ballot as its timestamp. The horizon is the highest timestamp
@@ -51,7 +44,6 @@ func (w *Watch) Judge(m *request.Mutation, horizon int64) (Verdict, error) {
 			j.writes(&written, w.stored(written.Clustering), w.deletedAt(written.Clustering))
 		}
 	})
-	j.Whole = j.Late != 0 && !j.effective
 	return j.Verdict, err
 }
 
@@ -77,23 +69,18 @@ func (w *Watch) deletedAt(clustering [][]byte) int64 {
 	return at
 }
 
-// meets records that a part of the change competes with stored data that have the given timestamp. The column is 0 for a row's marker.
-func (j *judging) meets(timestamp int64, column schema.ColumnID) {
+// meets records that a part of the change competes with stored data that have the given timestamp.
+func (j *judging) meets(timestamp int64) {
 	switch {
-	case timestamp < j.ballot:
-		j.effective = true
-	case timestamp <= j.horizon:
-		j.effective, j.Soon = true, max(j.Soon, timestamp)
-	default:
-		if j.Late = max(j.Late, timestamp); column != 0 && !slices.Contains(j.Columns, column) {
-			j.Columns = append(j.Columns, column)
-		}
+	case timestamp > j.horizon:
+		j.Late = max(j.Late, timestamp)
+	case timestamp >= j.ballot:
+		j.Soon = max(j.Soon, timestamp)
 	}
 }
 
 // deletes judges the deletion of a range or of the partition.
 func (j *judging) deletes(c *request.Change) {
-	j.effective = j.effective || j.older
 	if !c.Range && j.static != nil {
 		j.deletesRow(j.static)
 	}
@@ -108,7 +95,7 @@ func (j *judging) deletes(c *request.Change) {
 // deletesRow judges the deletion of a stored row.
 func (j *judging) deletesRow(stored *row.Row) {
 	if stored.Liveness.IsLive(j.read.Now) {
-		j.meets(stored.Liveness.Timestamp, 0)
+		j.meets(stored.Liveness.Timestamp)
 	}
 	j.deletesCells(stored.Cells)
 }
@@ -116,7 +103,7 @@ func (j *judging) deletesRow(stored *row.Row) {
 func (j *judging) deletesCells(stored []row.Cell) {
 	for i := range stored {
 		if c := &stored[i]; c.IsLive(j.read.Now) {
-			j.meets(c.Timestamp, c.Column)
+			j.meets(c.Timestamp)
 		}
 	}
 }
@@ -128,7 +115,6 @@ var noRow = &row.Row{Liveness: row.NoLiveness, Deletion: row.Live}
 func (j *judging) writes(written, stored *row.Row, deleted int64) {
 	if stored == nil {
 		stored = noRow
-		j.effective = j.effective || !written.Deletion.IsLive() || len(written.Complex) > 0 && len(written.Cells) == 0
 	}
 	deleted = max(deleted, stored.Deletion.Timestamp)
 	if !written.Deletion.IsLive() {
@@ -138,7 +124,7 @@ func (j *judging) writes(written, stored *row.Row, deleted int64) {
 	case marker.Timestamp == row.NoTimestamp:
 	case stored.Liveness.Timestamp > deleted && stored.Liveness.Expiry == marker.Expiry: // the row has such a marker already
 	default:
-		j.meets(max(deleted, stored.Liveness.Timestamp), 0)
+		j.meets(max(deleted, stored.Liveness.Timestamp))
 	}
 	for _, d := range written.Complex {
 		j.deletesCells(stored.CellsOf(d.Column))
@@ -148,7 +134,7 @@ func (j *judging) writes(written, stored *row.Row, deleted int64) {
 	}
 }
 
-// writesCell judges one cell. A cell that is already stored as it would be written is neither hidden nor effective.
+// writesCell judges one cell. A cell that is already stored as it would be written does not count as hidden.
 func (j *judging) writesCell(c *row.Cell, stored *row.Row, deleted int64) {
 	if column := j.read.Table.ByID[c.Column]; column != nil {
 		deleted = max(deleted, column.DroppedAt)
@@ -164,15 +150,14 @@ func (j *judging) writesCell(c *row.Cell, stored *row.Row, deleted int64) {
 	case c.IsTombstone():
 		if found {
 			j.deletesCells(cells[i : i+1])
-		} else if stored == noRow && deleted < j.ballot {
-			j.effective = true
 		}
 	case !found:
-		if j.meets(deleted, c.Column); j.isList(c.Column) {
+		j.meets(deleted)
+		if j.isList(c.Column) {
 			j.adds(c, cells[:i], cells[i:])
 		}
 	case cells[i].Timestamp <= deleted || cells[i].Local != c.Local || !bytes.Equal(cells[i].Value, c.Value):
-		j.meets(max(deleted, cells[i].Timestamp), c.Column)
+		j.meets(max(deleted, cells[i].Timestamp))
 	}
 }
 

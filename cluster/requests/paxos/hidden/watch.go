@@ -28,8 +28,6 @@ type Watch struct {
 	// static and newer are copies of the rows that have any newer data. The latter are in clustering order.
 	static *row.Row
 	newer  []*row.Row
-	// older is true if there is a live row without newer data.
-	older bool
 }
 
 // deletedRange is a newer range deletion.
@@ -123,7 +121,6 @@ func (w *Watch) copyIfNewer(r *row.Row) *row.Row {
 	if newest >= w.ballot {
 		return r.Clone()
 	}
-	w.older = w.older || r.IsLive(w.read.Now)
 	return nil
 }
 
