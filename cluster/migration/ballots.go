@@ -75,9 +75,14 @@ func (p *passage) noteBallot(ctx context.Context, w *exec.Mirrored, latest time.
 	if m := p.record(); m.Snapshots == nil || m.Flaws[nameOf(w.Table)]&flawOrder != 0 {
 		return
 	}
+	// A batch deletes a range just before its ballot. The rows that the same batch inserts do not contest that deletion.
+	var ballot int64
+	for i := range w.Statements {
+		ballot = max(ballot, w.Statements[i].Timestamp)
+	}
 	watched := false
 	for _, s := range w.Statements {
-		x := &window{from: s.Timestamp, to: latest.UnixMicro(), deletes: s.Verb == planner.Delete && len(s.Assignments) == 0, ended: time.Now()}
+		x := &window{from: ballot, to: latest.UnixMicro(), deletes: s.Verb == planner.Delete && len(s.Assignments) == 0, ended: time.Now()}
 		if s.TTL > 0 {
 			x.expiry = w.Now + int64(s.TTL)
 		}

@@ -206,3 +206,26 @@ func TestSwitchWaitsForFailedWrite(t *testing.T) {
 		})
 	})
 }
+
+// TestReplacedRowIsNoFlaw lets a conditional batch delete a row just before its ballot, and insert it again. The new marker lies after
+// the deletion in both clusters, and so must not count as another write that contests it.
+func TestReplacedRowIsNoFlaw(t *testing.T) {
+	script(t, func(m *move, lives []*life) {
+		l := lives[0]
+		m.copySnapshots(l)
+		deletion, insertion := m.markerWrite(planner.Delete, 1), m.markerWrite(planner.Insert, 1)
+		l.event(func() {
+			insertion.Timestamp = m.now().UnixMicro()
+			deletion.Timestamp = insertion.Timestamp - 1
+			for _, s := range []*exec.Statement{&deletion, &insertion} {
+				m.there.apply(s, s.Timestamp)
+				m.here.apply(s, s.Timestamp)
+			}
+		})
+		w := &exec.Mirrored{Table: deletion.Table, Key: deletion.Key, Batch: true, Statements: []exec.Statement{deletion, insertion}}
+		(&passage{l.service.current.Load(), true}).noteBallot(l.ctx, w, time.UnixMicro(insertion.Timestamp+100))
+		if said, switched := l.verifyAndSwitch(); !switched {
+			m.Error("a false alarm:", said)
+		}
+	})
+}

@@ -159,6 +159,9 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 		return cql.Invalidf("IN on the partition key is not supported with conditional %s", kind)
 	}
 	switch {
+	case len(keys) == 0:
+		// Deviation: Cassandra fails with a Java exception.
+		return cql.Invalidf("The restriction on token() excludes the partition key, which is not supported with conditional %s", kind)
 	case c.key == nil:
 		c.table, c.key = p.Table, bytes.Clone(keys[0])
 	case !bytes.Equal(c.key, keys[0]):
@@ -289,10 +292,7 @@ func (c *casRequest) Ordering() request.Ordering {
 		read := len(c.table.Clustering) == 0 || p.NeedsRead() || p.If.Exists || p.If.NotExists || slices.ContainsFunc(p.If.Columns, testsRow)
 		return !read && p.ExtendsList()
 	}
-	return request.Ordering{
-		Sent: c.sent, AppendsUnread: slices.ContainsFunc(c.statements, appendsUnread), Tested: c.shown,
-		Warn: func(text string) { c.st.warnings = append(c.st.warnings, text) },
-	}
+	return request.Ordering{Sent: c.sent, AppendsUnread: slices.ContainsFunc(c.statements, appendsUnread)}
 }
 
 // Decide tests the conditions on the current rows and, if they are met, computes the mutations. It is called once for each Paxos round,
@@ -317,18 +317,21 @@ func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mu
 	}
 	before := map[string]readRows{string(c.key): c.found}
 	for _, s := range c.statements {
-		st.env = s.env
-		if err := st.conditionalStatement(s, c.key, before); err != nil {
+		if err := c.change(s, before); err != nil {
 			return nil, false, err
 		}
 	}
 	return st.mutations(), true, nil
 }
 
-// conditionalStatement adds the changes of a statement whose conditions are met. The changes get the timestamp of the Paxos ballot, even
-// if the statement specifies another one.
-func (st *writeState) conditionalStatement(s casStatement, key []byte, before map[string]readRows) error {
-	p, t := s.plan, s.target
+// change adds the changes of a statement whose conditions are met. The changes get the timestamp of the Paxos ballot, even if the
+// statement specifies another one.
+//
+// A batch deletes the partition or a range one microsecond earlier, so that it can replace those rows. The deletion of a single row wins
+// over the batch's writes to that row. Source: org.apache.cassandra.db.partitions.PartitionUpdate.Builder.updateAllTimestamp.
+func (c *casRequest) change(s casStatement, before map[string]readRows) error {
+	st, p, t := c.st, s.plan, s.target
+	st.env = s.env
 	if t == nil {
 		t = &target{plan: p}
 		if err := st.target(t); err != nil {
@@ -343,7 +346,11 @@ func (st *writeState) conditionalStatement(s casStatement, key []byte, before ma
 		return err
 	}
 	st.params.timestamp = st.timestamp
-	return st.change(p, key, t)
+	// In a transaction, writeParams.rowDeletion makes the deletion older.
+	if (t.all || len(t.slices) > 0) && c.batch && !st.transaction {
+		st.params.timestamp--
+	}
+	return st.change(p, c.key, t)
 }
 
 // This method reports whether the rows that were read meet all conditions.

@@ -296,8 +296,7 @@ func (c *casRequest) atOrigin(ctx context.Context, o *Options, w *Mirrored, sink
 	ballot := o.Mirror.EarliestBallot(ctx)
 	c.st.again(c.env, ballot)
 	for _, s := range c.statements {
-		c.st.env = s.env
-		if err := c.st.conditionalStatement(s, c.key, nil); err != nil {
+		if err := c.change(s, nil); err != nil {
 			return err
 		}
 	}
