@@ -203,3 +203,17 @@ func TestChangingTable(t *testing.T) {
 		}
 	}
 }
+
+// TestOverflowEndsTransaction adds too much to one of two balances. Neither may change.
+func TestOverflowEndsTransaction(t *testing.T) {
+	n, _ := newStrictNode(t)
+	for _, text := range []string{
+		inTransaction("UPDATE a SET n -= 2147483647 WHERE k = 2; UPDATE a SET n += 2147483647 WHERE k = 1;"),
+		"UPDATE a SET n = n - -2147483647 WHERE k = 1 IF EXISTS",
+	} {
+		if _, _, _, err := n.run(text, nil, quorum); err == nil || !strings.Contains(err.Error(), "CAST") {
+			t.Errorf("%s: %v", text, err)
+		}
+		n.expect(t, "SELECT n FROM a WHERE k IN (1, 2)", "100 0")
+	}
+}

@@ -1,6 +1,7 @@
 package function
 
 import (
+	"cmp"
 	"math"
 	"math/big"
 
@@ -82,8 +83,7 @@ func (e *extreme) Result() ([]byte, error) {
 	return append([]byte{}, e.best...), nil
 }
 
-// newSum returns an accumulator for the sum of values of type t. The result has the same type, so integers can
-// overflow.
+// newSum returns an accumulator for the sum of values of type t. The result has the same type.
 func newSum(t *types.Type) Accumulator {
 	switch {
 	case t.IsFloating():
@@ -112,12 +112,23 @@ type integerSum struct {
 	t          *types.Type
 	average    bool
 	sum, count int64
+	// wraps says how often sum has passed the highest int64, less how often it has passed the lowest. Only the total must fit the type, so
+	// the outcome does not depend on the order of the values.
+	wraps int64
+}
+
+// add adds n to the sum.
+func (s *integerSum) add(n int64) {
+	var exact bool
+	if s.sum, exact = addExact(s.sum, n); !exact {
+		s.wraps += int64(cmp.Compare(n, 0))
+	}
 }
 
 // Add adds the value unless it is null.
 func (s *integerSum) Add(args [][]byte) error {
 	if !isNull(s.t, args[0]) {
-		s.sum += decode(s.t, args[0]).i
+		s.add(decode(s.t, args[0]).i)
 		s.count++
 	}
 	return nil
@@ -128,6 +139,9 @@ func (s *integerSum) Result() ([]byte, error) {
 	n := s.sum
 	if s.average && s.count > 0 {
 		n /= s.count
+	}
+	if s.wraps != 0 || !fits(s.t, n) {
+		return nil, overflowError("sum", s.t)
 	}
 	return appendInteger(s.t, n), nil
 }

@@ -152,6 +152,9 @@ func TestCallsGolden(t *testing.T) {
 			}
 			v, err = a.Result()
 		}
+		if isOverflow(err) && wrapsInCassandra(t, f, values) {
+			continue
+		}
 		if got := outcome(t, f, v, err); got != field[4] {
 			t.Errorf("%s(%s) of %s is %q, want %q", field[1], field[2], field[3], got, field[4])
 		}

@@ -33,7 +33,7 @@ func mathFunctions() []*Function {
 	}
 	for _, t := range numbers {
 		all = append(all,
-			scalar("abs", list(t), t, func(args [][]byte) ([]byte, error) { return abs(t, args[0]), nil }),
+			scalar("abs", list(t), t, func(args [][]byte) ([]byte, error) { return abs(t, args[0]) }),
 			scalar("round", list(t), t, func(args [][]byte) ([]byte, error) { return round(t, args[0]), nil }))
 	}
 	return all
@@ -65,6 +65,9 @@ func (m *mathFunction) apply(t *types.Type, v []byte) ([]byte, error) {
 		return types.AppendFloat64(nil, m.float(x.f)), nil
 	}
 	result := number{kind: types.Double, f: m.float(float64(x.i))}
+	if result.f >= -float64(lowest(t)) {
+		return nil, overflowError(m.name, t)
+	}
 	if t.Kind == types.Bigint || t.Kind == types.Counter {
 		return appendInteger(t, result.long()), nil
 	}
@@ -206,20 +209,23 @@ func log10Decimal(d types.BigDecimal) (types.BigDecimal, error) {
 	return rounded(fromAPD(&x), mathDigits), nil
 }
 
-// abs returns the absolute value of v. The lowest integer stays unchanged.
-func abs(t *types.Type, v []byte) []byte {
+// abs returns the absolute value of v.
+func abs(t *types.Type, v []byte) ([]byte, error) {
 	x := decode(t, v)
 	switch t.Kind {
 	case types.Varint:
-		return types.AppendVarint(nil, new(big.Int).Abs(x.n))
+		return types.AppendVarint(nil, new(big.Int).Abs(x.n)), nil
 	case types.Decimal:
-		return types.AppendDecimal(nil, types.BigDecimal{Unscaled: new(big.Int).Abs(x.d.Unscaled), Scale: x.d.Scale})
+		return types.AppendDecimal(nil, types.BigDecimal{Unscaled: new(big.Int).Abs(x.d.Unscaled), Scale: x.d.Scale}), nil
 	case types.Float:
-		return types.AppendFloat32(nil, float32(math.Abs(x.f)))
+		return types.AppendFloat32(nil, float32(math.Abs(x.f))), nil
 	case types.Double:
-		return types.AppendFloat64(nil, math.Abs(x.f))
+		return types.AppendFloat64(nil, math.Abs(x.f)), nil
 	}
-	return appendInteger(t, max(x.i, -x.i))
+	if x.i < 0 {
+		return negateInteger("abs", t, x.i)
+	}
+	return appendInteger(t, x.i), nil
 }
 
 // round rounds to the nearest integer. A tie is rounded up, except that a decimal is rounded away from zero. As with Java's Math.round,

@@ -47,10 +47,12 @@ func (e *extreme) Reset() { e.any = false }
 
 func (s *integerSum) Merge(later Accumulator) {
 	x := later.(*integerSum)
-	s.sum, s.count = s.sum+x.sum, s.count+x.count
+	s.add(x.sum)
+	s.count += x.count
+	s.wraps += x.wraps
 }
 
-func (s *integerSum) Reset() { s.sum, s.count = 0, 0 }
+func (s *integerSum) Reset() { s.sum, s.count, s.wraps = 0, 0, 0 }
 
 func (s *bigSum) Merge(later Accumulator) {
 	x := later.(*bigSum)

@@ -13,7 +13,7 @@ import (
 // fail. Its result "what" is the text of the error, or "" on success.
 type arithmetic struct {
 	name, sign string
-	long       func(a, b int64) int64
+	long       func(a, b int64) (n int64, exact bool)
 	float      func(a, b float64) float64
 	integer    func(a, b *big.Int) *big.Int
 	decimal    func(a, b types.BigDecimal) (d types.BigDecimal, what string)
@@ -24,35 +24,35 @@ type arithmetic struct {
 var arithmetics = []arithmetic{
 	{
 		name: "_add", sign: "+",
-		long:    func(a, b int64) int64 { return a + b },
+		long:    addExact,
 		float:   func(a, b float64) float64 { return a + b },
 		integer: func(a, b *big.Int) *big.Int { return new(big.Int).Add(a, b) },
 		decimal: func(a, b types.BigDecimal) (types.BigDecimal, string) { return addDecimals(a, b), "" },
 	},
 	{
 		name: "_substract", sign: "-",
-		long:    func(a, b int64) int64 { return a - b },
+		long:    subtractExact,
 		float:   func(a, b float64) float64 { return a - b },
 		integer: func(a, b *big.Int) *big.Int { return new(big.Int).Sub(a, b) },
 		decimal: func(a, b types.BigDecimal) (types.BigDecimal, string) { return addDecimals(a, negated(b)), "" },
 	},
 	{
 		name: "_multiply", sign: "*",
-		long:    func(a, b int64) int64 { return a * b },
+		long:    multiplyExact,
 		float:   func(a, b float64) float64 { return a * b },
 		integer: func(a, b *big.Int) *big.Int { return new(big.Int).Mul(a, b) },
 		decimal: multiplyDecimals,
 	},
 	{
 		name: "_divide", sign: "/", divides: true,
-		long:    func(a, b int64) int64 { return a / b },
+		long:    divideExact,
 		float:   func(a, b float64) float64 { return a / b },
 		integer: func(a, b *big.Int) *big.Int { return new(big.Int).Quo(a, b) },
 		decimal: divideDecimals,
 	},
 	{
 		name: "_modulo", sign: "%", divides: true,
-		long:    func(a, b int64) int64 { return a % b },
+		long:    func(a, b int64) (int64, bool) { return a % b, true },
 		float:   math.Mod,
 		integer: func(a, b *big.Int) *big.Int { return new(big.Int).Rem(a, b) },
 		decimal: remainderDecimals,
@@ -73,7 +73,7 @@ func operatorFunctions() []*Function {
 		}
 	}
 	for _, t := range numbers {
-		all = append(all, scalar(Negation, list(t), t, func(args [][]byte) ([]byte, error) { return negate(t, args[0]), nil }))
+		all = append(all, scalar(Negation, list(t), t, func(args [][]byte) ([]byte, error) { return negate(t, args[0]) }))
 	}
 	for _, v := range [][3]*types.Type{
 		{types.TText, types.TText, types.TText}, {types.TAscii, types.TAscii, types.TAscii},
@@ -170,7 +170,11 @@ func (op *arithmetic) apply(ret *types.Type, a, b number, size int) (v []byte, w
 		if op.divides && m == 0 {
 			return nil, "/ by zero"
 		}
-		return appendInteger(ret, op.long(a.long(), m)), ""
+		n, exact := op.long(a.long(), m)
+		if !exact || !fits(ret, n) {
+			return nil, overflowText(ret)
+		}
+		return appendInteger(ret, n), ""
 	case ret.Kind == types.Float:
 		return types.AppendFloat32(nil, float32(op.float(float64(a.float()), float64(b.float())))), ""
 	case ret.Kind == types.Double:
@@ -222,19 +226,19 @@ func negated(d types.BigDecimal) types.BigDecimal {
 }
 
 // negate returns -v.
-func negate(t *types.Type, v []byte) []byte {
+func negate(t *types.Type, v []byte) ([]byte, error) {
 	x := decode(t, v)
 	switch t.Kind {
 	case types.Varint:
-		return types.AppendVarint(nil, new(big.Int).Neg(x.n))
+		return types.AppendVarint(nil, new(big.Int).Neg(x.n)), nil
 	case types.Decimal:
-		return types.AppendDecimal(nil, negated(x.d))
+		return types.AppendDecimal(nil, negated(x.d)), nil
 	case types.Float:
-		return types.AppendFloat32(nil, -float32(x.f))
+		return types.AppendFloat32(nil, -float32(x.f)), nil
 	case types.Double:
-		return types.AppendFloat64(nil, -x.f)
+		return types.AppendFloat64(nil, -x.f), nil
 	}
-	return appendInteger(t, -x.i)
+	return negateInteger(Negation, t, x.i)
 }
 
 // This function returns the operator that adds a duration to a timestamp or date, or subtracts the duration from it.

@@ -19,7 +19,8 @@ SELECT count(*) AS n, max(v) AS "Max" FROM t WHERE k = 1;
 SELECT min(v), max(v), sum(v), avg(v) FROM t WHERE k = 1;
 SELECT sum(v) FROM t WHERE k = 2;
 SELECT sum(w), avg(w), min(w), max(w) FROM t WHERE k = 1;
-SELECT sum(de), avg(de), sum(bi), avg(bi), sum(ti), avg(ti) FROM t WHERE k = 1;
+SELECT sum(de), avg(de), avg(bi), avg(ti) FROM t WHERE k = 1;
+SELECT sum(ti) FROM t WHERE k = 1;
 SELECT min(x), max(x), min(a), max(s) FROM t WHERE k = 1;
 SELECT k, a, v, max(v) FROM t WHERE k = 1;
 SELECT k, s, count(*) FROM t WHERE k IN (1, 2);
@@ -63,7 +64,7 @@ SELECT k FROM t GROUP BY k;
 -- page 2
 SELECT k, a, count(*) FROM t GROUP BY k, a;
 -- page 2
-SELECT count(*), sum(v) FROM t;
+SELECT count(*), sum(CAST(v AS bigint)) FROM t;
 -- page 1
 SELECT count(*) FROM t WHERE k = 1;
 -- page 2
