@@ -232,8 +232,11 @@ func (x *timeSelectable) exactType() *types.Type {
 	if x.what == FetchMaxWritetime || !x.column.Type.IsMultiCell() {
 		return t
 	}
-	switch x.of.(type) {
-	case *columnSelectable, *sliceSelectable:
+	of := x.of
+	for slice, ok := of.(*sliceSelectable); ok; slice, ok = of.(*sliceSelectable) {
+		of = slice.of
+	}
+	if _, ok := of.(*columnSelectable); ok {
 		return types.ListOf(t, false)
 	}
 	return t
@@ -248,6 +251,23 @@ func (x *timeSelectable) name() string                   { return x.word + "(" +
 func (x *timeSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, error) {
 	if x.column.IsPrimaryKey() {
 		return nil, cql.Invalidf("Cannot use selection function %s on PRIMARY KEY part %s", x.word, x.column.Name)
+	}
+	read, err := x.times(b)
+	if err != nil {
+		return nil, err
+	}
+	// The writetime or TTL of an element or field would reveal which parts of a masked column exist. So clients without the UNMASK
+	// permission get null instead.
+	if _, whole := x.of.(*columnSelectable); !whole && b.s.masks.covers(x.column) {
+		return unmaskedOnly{read}, nil
+	}
+	return read, nil
+}
+
+// times returns the selector of the times, regardless of masks.
+func (x *timeSelectable) times(b *selectionBuilder) (Selector, error) {
+	if containerOf(containerOf(x.of)) != nil {
+		return x.nestedTimes(b)
 	}
 	f := Fetch{Column: x.column, What: x.what}
 	var err error
@@ -266,11 +286,5 @@ func (x *timeSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, er
 	if err != nil {
 		return nil, err
 	}
-	read := &columnSelector{b.read(f), x.exactType()}
-	// The writetime or TTL of an element or field would reveal which parts of a masked column exist. So clients without the UNMASK
-	// permission get null instead.
-	if _, whole := x.of.(*columnSelectable); !whole && b.s.masks.covers(x.column) {
-		return unmaskedOnly{read}, nil
-	}
-	return read, nil
+	return &columnSelector{b.read(f), x.exactType()}, nil
 }
