@@ -1,11 +1,10 @@
 package oracle
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/helenusdb/helenus/integration/start"
 )
 
 // TestJudge runs all scripts against a new Helenus (or the server at HELENUS_ADDR) and compares the answers with
@@ -57,16 +56,14 @@ var accessSettings = []string{
 	"credentials_validity: 0ms", "materialized_views_enabled: true",
 }
 
-func judgeFolder(t *testing.T, folder string, nodetool ...string) {
-	node, err := start.Server()
-	if err != nil {
-		t.Fatal(err)
+// judgeFolder judges the scripts of a folder. Unless HELENUS_ADDR names a server, the rows that each script leaves must also survive a flush,
+// a compaction and a restart, and the node must log no error.
+func judgeFolder(t *testing.T, folder string) {
+	address := os.Getenv("HELENUS_ADDR")
+	var node *keeper
+	if address == "" {
+		node = startKeeper(t)
 	}
-	t.Cleanup(func() {
-		if err := node.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
 	deviations, err := LoadDeviations("deviations.md")
 	if err != nil {
 		t.Fatal(err)
@@ -79,10 +76,17 @@ func judgeFolder(t *testing.T, folder string, nodetool ...string) {
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".cql"), func(t *testing.T) {
 			ran++
-			judgeFile(t, node.Address, file, deviations, nodetool)
+			run := NewRunner(address).Run
+			if node != nil {
+				run = func(s *Script) ([]Answer, error) { return node.play(t, s) }
+			}
+			judgeFile(t, run, file, deviations)
 		})
 	}
-	if t.Failed() || ran < len(files) || !node.Started() {
+	if node != nil {
+		node.judgeStored(t)
+	}
+	if t.Failed() || ran < len(files) || node == nil {
 		return
 	}
 	for _, v := range deviations {
@@ -95,7 +99,8 @@ func judgeFolder(t *testing.T, folder string, nodetool ...string) {
 	}
 }
 
-func judgeFile(t *testing.T, address, file string, deviations []*Deviation, nodetool []string) {
+// judgeFile compares the answers that "run" gives to a script with the recorded ones.
+func judgeFile(t *testing.T, run func(*Script) ([]Answer, error), file string, deviations []*Deviation) {
 	script, err := LoadScript(file)
 	if err != nil {
 		t.Fatal(err)
@@ -104,9 +109,7 @@ func judgeFile(t *testing.T, address, file string, deviations []*Deviation, node
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := NewRunner(address)
-	r.Nodetool = nodetool
-	got, err := r.Run(script)
+	got, err := run(script)
 	if err != nil {
 		t.Error(err)
 	}

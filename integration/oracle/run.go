@@ -61,17 +61,27 @@ func (r *Runner) Close() {
 	r.prepared, r.states = map[string]*preparedStatement{}, map[string][]byte{}
 }
 
-// keyspaceOf returns the keyspace that only the script of this name uses.
-func keyspaceOf(script string) string { return "o_" + script }
+// keyspacesOf returns the keyspaces that only the script of this name uses.
+func keyspacesOf(script string) []string {
+	first := "o_" + script
+	return []string{first, first + "_2", first + "_3"}
+}
 
-// Run runs a script and returns its answers. It first drops the script's keyspaces (o_NAME and all that begin with it).
+// Run runs a script and returns its answers. It drops the script's keyspaces before and after.
 // An error means that the connection to the server failed; the answers before that are returned with it.
 func (r *Runner) Run(s *Script) ([]Answer, error) {
+	defer r.Close()
+	answers, err := r.Play(s)
+	return answers, errors.Join(err, r.Clean(s.Name))
+}
+
+// Play is like Run, but leaves the script's keyspaces as they are in the end.
+func (r *Runner) Play(s *Script) ([]Answer, error) {
 	defer r.Close()
 	if err := r.watch(); err != nil {
 		return nil, err
 	}
-	if err := r.clean(s.Name); err != nil {
+	if err := r.Clean(s.Name); err != nil {
 		return nil, err
 	}
 	var out []Answer
@@ -79,18 +89,17 @@ func (r *Runner) Run(s *Script) ([]Answer, error) {
 		step := &s.Steps[i]
 		lines, err := r.step(step)
 		if err != nil {
-			r.Close()
-			return out, errors.Join(fmt.Errorf("%s.cql:%d: %s: %w", s.Name, step.Line, step.Title(), err), r.clean(s.Name))
+			return out, fmt.Errorf("%s.cql:%d: %s: %w", s.Name, step.Line, step.Title(), err)
 		}
 		out = append(out, Answer{Title: step.Title(), Line: step.Line, Lines: lines})
 	}
-	return out, r.clean(s.Name)
+	return out, nil
 }
 
-// clean drops the keyspaces of a script.
-func (r *Runner) clean(script string) error {
-	for _, suffix := range []string{"", "_2", "_3"} {
-		drop := "DROP KEYSPACE IF EXISTS " + keyspaceOf(script) + suffix
+// Clean drops the keyspaces of a script.
+func (r *Runner) Clean(script string) error {
+	for _, keyspace := range keyspacesOf(script) {
+		drop := "DROP KEYSPACE IF EXISTS " + keyspace
 		err := r.must(drop)
 		if _, tables, found := strings.Cut(fmt.Sprint(err), "as it contains accord tables. ("); found { // 6.0 wants them dropped first
 			for table := range strings.SplitSeq(strings.TrimSuffix(tables, ")"), ",") {
