@@ -380,6 +380,19 @@ campaigns:
     make: build
     run: integration/oracle/run.sh
 
+  - name: pairs
+    shows: All pairs of writes, selectors, functions and restrictions, and drawn triples of writes, act as in Cassandra, also after a restart.
+    needs: Java and Maven
+    takes: half an hour
+    schedule: weekly
+    seeds: 20000
+    make: build
+    run: |
+      export JUDGE_HOST=127.0.8.5 JUDGE_YAML='materialized_views_enabled: true'
+      trap 'integration/oracle/cassandra clean' EXIT
+      address=$(integration/oracle/cassandra start | tail -1)
+      $GO -C integration run ./pairs -cassandra "$address" -triples "$SEEDS" -seed "${TEST_SEED:-1}"
+
   - name: cqlsh
     shows: helenus cqlsh prints what the real cqlsh prints, against Helenus and Cassandra. The run records that output anew.
     needs: Python 3, Java and Maven
