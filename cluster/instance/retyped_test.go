@@ -102,3 +102,43 @@ func (u *statementUser) execute() (client.Result, error) {
 	}
 	return u.Do(wire.OpExecute, e.Append(nil, u.Version()))
 }
+
+// TestResultsAfterRestart lets a client keep a prepared statement over a change of its table and a restart. Before protocol v5, it must get
+// the new columns with its rows.
+func TestResultsAfterRestart(t *testing.T) {
+	addColumn := []string{"ALTER TABLE ks.t ADD a int"}
+	for _, c := range []struct {
+		name, text string
+		changes    []string
+		// preparesAgain stands for a driver that prepares the statement on its new connection, and keeps the old columns.
+		preparesAgain, described bool
+	}{
+		{name: "added column", text: "SELECT * FROM ks.t", changes: addColumn, described: true},
+		{name: "table created anew", text: "SELECT v FROM ks.t", described: true,
+			changes: []string{"DROP TABLE ks.t", "CREATE TABLE ks.t (k int PRIMARY KEY, v float)"}},
+		{name: "named column", text: "SELECT v FROM ks.t", changes: addColumn, preparesAgain: true},
+		{name: "JSON", text: "SELECT JSON * FROM ks.t", changes: addColumn, preparesAgain: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			harness.Bubble(t, func(t *testing.T) {
+				s := startSite(t, 1, "")
+				s.Run(s.Login(""), createKeyspace, createTable)
+				old := &statementUser{Conn: s.Login("")}
+				old.prepare(t, c.text)
+				s.Run(old.Conn, c.changes...)
+				s.killAndStart()
+				other := &statementUser{Conn: s.Login("")}
+				other.prepare(t, c.text)
+				old.Conn = s.Login("")
+				if c.preparesAgain {
+					old.Conn = other.Conn
+				}
+				res, err := old.execute()
+				check(t, err)
+				if (res.Metadata != nil) != c.described {
+					t.Errorf("the client gets the columns %v", res.Columns)
+				}
+			})
+		})
+	}
+}

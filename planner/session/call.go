@@ -380,8 +380,7 @@ func (k *call) serveExecute() {
 			k.c.warnUse(k.r, used, st, false)
 		}
 	}
-	// Before protocol v5, some drivers keep the old result columns when they prepare again. They do use the columns that an answer describes.
-	if st.retyped() && k.r.Version < cql.V5 {
+	if k.r.Version < cql.V5 && !k.c.knowsResult(st) {
 		p.Flags &^= wire.FlagSkipMetadata
 	}
 	k.h.counters.executed.Add(1)

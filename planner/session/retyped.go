@@ -1,6 +1,7 @@
 package session
 
 import (
+	"encoding/binary"
 	"sync"
 	"sync/atomic"
 
@@ -67,6 +68,9 @@ func (s *statement) retyped() bool { return s.history.changed.Load() }
 
 // learnTypes records that the client gets the types of st in the answer to a PREPARE.
 func (c *conn) learnTypes(st *statement) {
+	if st.result != nil {
+		c.results.add(st)
+	}
 	if !st.retyped() {
 		return
 	}
@@ -83,4 +87,32 @@ func (c *conn) knowsTypes(st *statement) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.learned[st.id] == st.signature
+}
+
+// A node knows only the types that it has seen since its start. A client may have prepared a statement earlier, or on another node. From
+// protocol v5 on, it says which result columns it knows. An older client is spared their description only if it must know them.
+
+// preparedResults remembers some of the statements that a connection has prepared, with their result columns. A statement takes the
+// place of an earlier one that has the same position. It is safe for concurrent use.
+type preparedResults [64]atomic.Uint64
+
+// place returns the position of a statement, and the value that stands for its id and its result columns.
+func (p *preparedResults) place(st *statement) (*atomic.Uint64, uint64) {
+	return &p[int(st.id[0])%len(p)], binary.BigEndian.Uint64(st.id[8:]) ^ binary.BigEndian.Uint64(st.resultID[:])
+}
+
+func (p *preparedResults) add(st *statement) {
+	place, mark := p.place(st)
+	place.Store(mark)
+}
+
+func (p *preparedResults) has(st *statement) bool {
+	place, mark := p.place(st)
+	return place.Load() == mark
+}
+
+// knowsResult reports whether a client before protocol v5 can decode the rows of st without their description. Some drivers keep the
+// old result columns when they prepare again, so a PREPARE proves nothing if the columns have changed.
+func (c *conn) knowsResult(st *statement) bool {
+	return !st.retyped() && c.results.has(st)
 }

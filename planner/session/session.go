@@ -251,6 +251,7 @@ type conn struct {
 	bit uint64
 	// audited caches the client's part of audit records.
 	audited atomic.Pointer[audit.Part]
+	results preparedResults
 
 	mu       sync.Mutex // guards the rest
 	keyspace string
