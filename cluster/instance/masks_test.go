@@ -99,3 +99,72 @@ func TestMasksWithoutTheSetting(t *testing.T) {
 		}
 	})
 }
+
+const withMasks = withFunctions + "dynamic_data_masking_enabled: true\nmaterialized_views_enabled: true\ncql_dialect: 6.0\n"
+
+var createCards = []string{
+	createKeyspace, "CREATE FUNCTION ks.hide (v text) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return \"hidden\";'",
+	"CREATE TABLE ks.t (k int PRIMARY KEY, v text MASKED WITH DEFAULT, u text MASKED WITH ks.hide(), w text)",
+	"INSERT INTO ks.t (k, v, u, w) VALUES (1, 'secret', 'secret', 'plain')",
+}
+
+// detours lead to masked values, or let a role guess them.
+var detours = []string{
+	"SELECT k FROM ks.t WHERE v > 'r' ALLOW FILTERING",
+	"UPDATE ks.t SET w = 'x' WHERE k = 1 IF v = 'guess'",
+	"SELECT * FROM system.prepared_statements", "SELECT * FROM system.batches", "SELECT * FROM system_views.queries", "SELECT * FROM system_views.system_logs",
+	"CREATE OR REPLACE FUNCTION ks.hide (v text) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return v;'",
+	"ALTER TABLE ks.t DROP u USING TIMESTAMP 1",
+	"CREATE MATERIALIZED VIEW ks.by_v AS SELECT k, v FROM ks.t WHERE k IS NOT NULL AND v IS NOT NULL PRIMARY KEY (v, k)",
+	"ALTER TABLE ks.t ALTER v MASKED WITH mask_inner(9, 9)",
+	"ALTER TABLE ks.t ALTER v DROP MASKED",
+}
+
+// TestMasksWithoutAuthorizer checks that logins suffice to hide masked values from all roles but superusers, and that those roles can still
+// do what reveals nothing.
+func TestMasksWithoutAuthorizer(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 1, withLogins+withMasks)
+		root := s.Login("cassandra")
+		s.Run(root, createAlice, "CREATE ROLE heir WITH LOGIN = true AND PASSWORD = 'heir'", "GRANT cassandra TO heir")
+		alice := s.Login("alice")
+		s.Run(alice, "SELECT * FROM system.prepared_statements") // nothing is masked yet
+		s.Run(alice, createCards...)
+		s.Run(alice, "CREATE TABLE ks.tx (k int PRIMARY KEY, v text MASKED WITH DEFAULT, w text) WITH transactional_mode = 'full'",
+			"INSERT INTO ks.tx (k, v) VALUES (1, 'secret')")
+		for _, text := range []string{
+			"SELECT * FROM ks.t", "SELECT JSON * FROM ks.t", "SELECT max(v) FROM ks.t", "INSERT INTO ks.t (k) VALUES (1) IF NOT EXISTS",
+			begun("SELECT v FROM ks.tx WHERE k = 1;"),
+		} {
+			if got := fmt.Sprintf("%s", s.Run(alice, text).Rows); strings.Contains(got, "secret") || !strings.Contains(got, "****") {
+				t.Errorf("%s: %s", text, got)
+			}
+			contains(t, fmt.Sprintf("%s", s.Run(s.Login("heir"), text).Rows), "secret")
+		}
+		s.refused(alice, begun("LET a = (SELECT * FROM ks.tx WHERE k = 1); UPDATE ks.tx SET w = a.v WHERE k = 2;"), cql.CodeUnauthorized, "masked")
+		s.refused(alice, "LIST UNMASK ON ks.t OF alice", cql.CodeUnauthorized, "masked")
+		for _, text := range detours {
+			s.refused(alice, text, cql.CodeUnauthorized, "Only superusers")
+		}
+		s.Run(root, detours...)
+		s.Run(alice, "ALTER TABLE ks.tx ADD more int", "ALTER TABLE ks.tx DROP more", "ALTER TABLE ks.tx ALTER w MASKED WITH DEFAULT",
+			"ALTER TABLE ks.tx WITH comment = 'x'", "SELECT * FROM system_views.settings", createPlus,
+			"CREATE TABLE ks.open (k int PRIMARY KEY, v text MASKED WITH DEFAULT, w text)",
+			"CREATE MATERIALIZED VIEW ks.by_w AS SELECT * FROM ks.open WHERE k IS NOT NULL AND w IS NOT NULL PRIMARY KEY (w, k)",
+			"INSERT INTO ks.open (k, v, w) VALUES (1, 'secret', 'x')")
+		contains(t, fmt.Sprintf("%s", s.Run(alice, "SELECT v FROM ks.by_w").Rows), "****")
+		s.Run(alice, "DROP KEYSPACE ks")
+	})
+}
+
+func TestMasksWithoutLogins(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 1, withMasks)
+		c := s.Login("")
+		s.Run(c, createCards...)
+		contains(t, fmt.Sprintf("%s", s.Run(c, "SELECT v FROM ks.t").Rows), "secret")
+		s.Run(c, detours...)
+	})
+}

@@ -45,8 +45,8 @@ func (m *Mask) String() string {
 	return fullName(m.Keyspace, m.Name) + "(" + join(args) + ")"
 }
 
-// equal reports whether two masks, which may be nil, make the same call.
-func (m *Mask) equal(o *Mask) bool {
+// Equal reports whether two masks, which may be nil, make the same call.
+func (m *Mask) Equal(o *Mask) bool {
 	if m == nil || o == nil {
 		return m == o
 	}
@@ -99,7 +99,7 @@ func (a *alteration) mask() (err error) {
 	if n.Mask = nil; a.d.Mask != nil {
 		n.Mask, err = a.d.Mask(a.s, c)
 	}
-	if err == nil && !n.Mask.equal(c.Mask) {
+	if err == nil && !n.Mask.Equal(c.Mask) {
 		a.replace(&n)
 	}
 	return err

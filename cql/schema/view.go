@@ -387,7 +387,7 @@ func (a *alteration) alterViews() (changed []*Table) {
 	for _, old := range a.old.Views {
 		v := old.clone()
 		differs := v.edit(func(c *Column) *Column {
-			if now := a.t.column(c.ID); now.Name != c.Name || !now.Mask.equal(c.Mask) {
+			if now := a.t.column(c.ID); now.Name != c.Name || !now.Mask.Equal(c.Mask) {
 				n := *c
 				n.Name, n.Mask = now.Name, now.Mask
 				return &n

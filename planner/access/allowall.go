@@ -18,14 +18,16 @@ func (m *Manager) checkWithoutAuthorizer(ctx context.Context, user string, plan 
 	if user == "" || !touchesLogins(plan) {
 		return nil
 	}
-	p, err := m.profiles.get(ctx, user)
-	if err != nil {
-		return unreadable(err)
+	return m.reserve(ctx, user, "read password hashes or change system_auth")
+}
+
+// reserve returns an error unless a role is a superuser. The error names the action.
+func (m *Manager) reserve(ctx context.Context, user, action string) error {
+	superuser, err := m.Superuser(ctx, user)
+	if err == nil && !superuser {
+		return onlySuperusers(action)
 	}
-	if !p.superuser {
-		return onlySuperusers("read password hashes or change system_auth")
-	}
-	return nil
+	return err
 }
 
 func touchesLogins(plan *planner.Plan) bool {

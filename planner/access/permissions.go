@@ -217,9 +217,13 @@ func (c *call) listPermissions(st *ast.ListPermissions, p *planner.AccessPlan, s
 		roles = sliceutil.Append(roles, list, func(r role) string { return r.name })
 	}
 	switch {
+	// Tools ask this before they write back what they have read. They take the next error to mean that nothing is masked.
+	case !c.o.Authorize && !c.rights.superuser && p.Permissions == auth.PermissionsOf(auth.Unmask):
+		return onlySuperusers("see the values of masked columns")
 	case !c.o.Authorize:
 		return cql.Invalidf("LIST PERMISSIONS operation is not supported by AllowAllAuthorizer")
-	case c.rights.superuser || st.Of != nil && slices.Contains(c.rights.roles, *st.Of):
+	case c.rights.may(auth.Describe, auth.AllRoles):
+	case st.Of != nil && (slices.Contains(c.rights.roles, *st.Of) || c.rights.may(auth.Describe, auth.RoleNamed(*st.Of))):
 	case st.Of == nil:
 		return cql.Unauthorizedf("You are not authorized to view everyone's permissions")
 	default:

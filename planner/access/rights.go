@@ -278,7 +278,7 @@ func (m *Manager) Superuser(ctx context.Context, user string) (bool, error) {
 // SELECT_MASKED. Source: SelectStatement.authorize.
 func (m *Manager) Unmask(ctx context.Context, user string, t *schema.Table, tested []string) (bool, error) {
 	if !m.o.Authorize {
-		return true, nil
+		return m.unmaskWithoutAuthorizer(ctx, user, t, tested)
 	}
 	r, err := m.rightsOf(ctx, user)
 	switch on := auth.Table(t.Keyspace, t.Name); {

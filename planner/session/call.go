@@ -255,6 +255,11 @@ func (k *call) allowed(ctx context.Context, plan *planner.Plan) error {
 			return err
 		}
 	}
+	if _, reads := plan.Body.(*planner.SelectPlan); reads && k.h.env.Masking != planner.MaskingOff {
+		if err := k.h.o.Access.CheckMaskedRead(ctx, k.c.user, plan.Table); err != nil {
+			return err
+		}
+	}
 	if k.opts.Consistency == cql.NodeLocal {
 		return errNodeLocal
 	}

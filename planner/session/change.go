@@ -42,6 +42,9 @@ func (k *call) schemaChange(ctx context.Context, p *planner.SchemaPlan) error {
 	change, checker := p.Guarded(k.env.Guard), k.h.Checker(ctx, viewer, time.Second/4)
 	res, err := k.h.o.Backend.ApplySchema(ctx, func(snap *schema.Snapshot, env *schema.Env) (schema.Result, error) {
 		res, err := change(snap, env)
+		if err == nil && !res.NoOp && k.h.env.Masking != planner.MaskingOff {
+			err = k.h.o.Access.CheckMaskedChange(ctx, k.c.user, snap, res.Change)
+		}
 		if err == nil {
 			res.Warnings = slices.Concat(res.Warnings, schema.IdleWarnings(snap, res.Change), breakWarnings(checker.Effects(snap, &res)))
 		}
