@@ -33,6 +33,8 @@ type Service struct {
 	state *State
 	// This list holds the callbacks that wait for later epochs.
 	waiting []awaited
+	// confirmed holds the epoch of the schema that each peer has last confirmed to Await.
+	confirmed map[netip.AddrPort]uint64
 }
 
 type awaited struct {
@@ -366,9 +368,12 @@ func (s *Service) Await(epoch uint64, nodes []netip.AddrPort, timeout time.Durat
 		node netip.AddrPort
 		err  error
 	}
-	answers := make(chan answer, len(nodes))
+	answers, state := make(chan answer, len(nodes)), s.State()
 	for _, n := range nodes {
 		s.net.Call(n, messaging.Message{Verb: messaging.LogAwait, Body: binary.AppendUvarint(nil, epoch), Timeout: timeout}, func(_ []byte, err error) {
+			if err == nil && state.Epoch <= epoch {
+				s.confirm(n, state.Schema)
+			}
 			answers <- answer{n, err}
 		})
 	}
@@ -386,6 +391,22 @@ func (s *Service) Await(epoch uint64, nodes []netip.AddrPort, timeout time.Durat
 		}
 	}
 	return late
+}
+
+func (s *Service) confirm(peer netip.AddrPort, applied *schema.Snapshot) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.confirmed == nil {
+		s.confirmed = map[netip.AddrPort]uint64{}
+	}
+	s.confirmed[peer] = applied.Epoch
+}
+
+// HasConfirmed reports whether a peer has told a call of Await that it has applied the given schema.
+func (s *Service) HasConfirmed(peer netip.AddrPort, applied *schema.Snapshot) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.confirmed[peer] == applied.Epoch
 }
 
 // registerAgain proposes a Register that repeats the node's addresses, and to which the callback adds a report. Every version understands

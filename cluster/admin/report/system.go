@@ -68,7 +68,6 @@ func (s systemSource) Truncations() map[schema.UUID][]byte {
 
 func (s systemSource) Peers() []system.Peer {
 	st := s.rep.opts.Cluster.State()
-	version := st.Snapshot.Version
 	var out []system.Peer
 	for _, x := range st.Topology.Nodes() {
 		// Drivers read this list of peers. It must leave out this node, and any node that has no tokens or no address.
@@ -77,7 +76,7 @@ func (s systemSource) Peers() []system.Peer {
 		}
 		out = append(out, system.Peer{
 			Peer: x.Internode, Native: x.Native, DataCenter: x.DC, Rack: x.Rack, HostID: x.ID, ReleaseVersion: cql.ReleaseVersion,
-			SchemaVersion: version, Tokens: ringview.TokenTexts(s.rep.opts.Partitioner, x),
+			SchemaVersion: s.schemaVersionOf(x.Internode, st.Snapshot), Tokens: ringview.TokenTexts(s.rep.opts.Partitioner, x),
 		})
 	}
 	return out

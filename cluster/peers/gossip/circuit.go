@@ -32,6 +32,8 @@ const (
 type circuit struct {
 	addr netip.AddrPort
 	up   bool
+	// mute is true if the peer was last marked as down for its silence, and not because it had stopped.
+	mute bool
 	// heard is the time at which anything last came from the peer.
 	heard time.Time
 	asked bool // an echo is under way
@@ -215,6 +217,7 @@ func (s *circuits) suspect(addr netip.AddrPort, doubt bool, now time.Time) {
 // This method marks a peer as down because the peer has asked for that. It then probes the peer, because the request may be out of date.
 func (s *circuits) leave(addr netip.AddrPort, now time.Time) {
 	if c := s.find(addr); c != nil {
+		c.mute = false
 		s.turn(c, false)
 		s.ask(c, now)
 	}
@@ -250,6 +253,9 @@ func (s *circuits) echoed(addr netip.AddrPort, o outcome, now time.Time) {
 	// The echo timed out, but other traffic has come from the peer meanwhile.
 	case o == silent && c.since.IsZero():
 	case o == leaving, o == refused, c.doubt, now.Sub(c.since) >= s.silence:
+		if c.up || o == leaving {
+			c.mute = o == silent
+		}
 		s.turn(c, false)
 	// The peer gets another chance to answer.
 	default:

@@ -71,6 +71,18 @@ func NewDetector(host Host, o DetectorOptions) *Detector {
 // Alive reports whether a node can be reached from here.
 func (d *Detector) Alive(node netip.AddrPort) bool { return (*d.up.Load())[node] }
 
+// Silence returns how long nothing has come from a peer that is down only because it does not answer, as a paused process is. The result
+// ok is false for any other peer.
+func (d *Detector) Silence(peer netip.AddrPort) (length time.Duration, ok bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	c := d.circuits.find(peer)
+	if c == nil || c.up || !c.mute {
+		return 0, false
+	}
+	return d.host.Now().Sub(c.heard), true
+}
+
 // Start starts probing the peers.
 func (d *Detector) Start() {
 	d.mu.Lock()

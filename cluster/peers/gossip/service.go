@@ -181,6 +181,11 @@ func (s *Service) Switch(on bool) error {
 // Alive reports whether a node can be reached from here. It takes no lock.
 func (s *Service) Alive(node netip.AddrPort) bool { return s.detector.Alive(node) }
 
+// Silence is Detector.Silence.
+func (s *Service) Silence(peer netip.AddrPort) (length time.Duration, ok bool) {
+	return s.detector.Silence(peer)
+}
+
 // Phi returns what nodetool failuredetector shows of each peer.
 func (s *Service) Phi() map[netip.AddrPort]float64 { return s.detector.Phi() }
 
