@@ -290,7 +290,7 @@ func (n *Node) restoreSchema(ctx context.Context, parcel []byte) error {
 		if n.Schema().ByID.At(t.ID) == nil {
 			return fmt.Errorf("another table %s.%s exists, so the files in %s are not loaded", t.Keyspace, t.Name, folder.Dir(n.opts.Dir, t))
 		}
-		if _, err := n.engine.Transfers().Refresh(ctx, t.ID); err != nil {
+		if _, err := n.engine.Transfers().RefreshRestored(ctx, t.ID); err != nil {
 			return fmt.Errorf("table %s.%s: %w", t.Keyspace, t.Name, err)
 		}
 	}

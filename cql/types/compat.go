@@ -1,5 +1,11 @@
 package types
 
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
 // IsValueCompatibleWith reports whether every value of type prev is also a value of type t, with the same meaning. The two types may sort
 // their values differently. If the result is true, a term of type prev can be assigned to t. Source: AbstractType.isValueCompatibleWith.
 func (t *Type) IsValueCompatibleWith(prev *Type) bool {
@@ -107,4 +113,45 @@ func (t *Type) AssignableFrom(from *Type) Assignability {
 		return WeaklyAssignable
 	}
 	return NotAssignable
+}
+
+// CheckFields returns an error unless each user type in t begins with the fields of the user type at the same place in the source, in the
+// same order. It compares only the names of the fields. A value has its fields by position, so it would otherwise change its meaning.
+func (t *Type) CheckFields(source *Type) error { return t.checkFields(source, false) }
+
+// CheckStoredFields is CheckFields for the type that a file was written with. If both user types have the same name and keyspace, a field
+// that t lacks is taken to have been renamed since.
+func (t *Type) CheckStoredFields(source *Type) error { return t.checkFields(source, true) }
+
+func (t *Type) checkFields(source *Type, mayBeOlder bool) error {
+	if t.Kind == UDT && source.Kind == UDT {
+		mayBeRenamed := mayBeOlder && t.Keyspace == source.Keyspace && t.Name == source.Name
+		for i, name := range source.Fields {
+			at := slices.Index(t.Fields, name)
+			renamed := mayBeRenamed && at < 0 && i < len(t.Fields)
+			if at != i && !renamed {
+				return fmt.Errorf("the values have the fields (%s), but the type %s.%s has (%s)", strings.Join(source.Fields, ", "),
+					t.Keyspace, t.Name, strings.Join(t.Fields, ", "))
+			}
+		}
+	}
+	for i := range min(len(t.Elems), len(source.Elems)) {
+		if err := t.Elems[i].checkFields(source.Elems[i], mayBeOlder); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// FirstUserType returns t if it is a user type, or else the first user type that it contains, or nil.
+func (t *Type) FirstUserType() *Type {
+	if t.Kind == UDT {
+		return t
+	}
+	for _, e := range t.Elems {
+		if u := e.FirstUserType(); u != nil {
+			return u
+		}
+	}
+	return nil
 }

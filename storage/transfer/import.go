@@ -36,6 +36,9 @@ type ImportOptions struct {
 	Again bool
 	// RefuseHidden refuses SSTables from before a column was dropped and added again (see ErrHidden).
 	RefuseHidden bool
+	// SameTable says that the table's definition came with the SSTables. The fields of their user types then go by position, because they
+	// may have been renamed in any way.
+	SameTable bool
 }
 
 // ErrForeign is wrapped by the error for an SSTable that has partitions in the token ranges of ImportOptions.Foreign.
@@ -256,7 +259,7 @@ func (tr *Service) examine(t *schema.Table, dir string, d sstable.Descriptor, o 
 	if class := tr.host.Partitioner.Class(); stats.Partitioner != class {
 		return w, fmt.Errorf("its partitioner is %s, that of this cluster is %s", stats.Partitioner, class)
 	}
-	if err := r.Fits(t); err != nil {
+	if err := checkFit(r, t, o.SameTable); err != nil {
 		return w, err
 	}
 	if r.ByColumn() && !t.Options.ByColumn() && !tr.root.KnowsColumns() {

@@ -33,6 +33,11 @@ func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) 
 	return tr.refresh(ctx, table, ImportOptions{RefuseHidden: true})
 }
 
+// RefreshRestored is Refresh for a table that was created from the same snapshot as its SSTables.
+func (tr *Service) RefreshRestored(ctx context.Context, table schema.UUID) (int, error) {
+	return tr.refresh(ctx, table, ImportOptions{RefuseHidden: true, SameTable: true})
+}
+
 func (tr *Service) refresh(ctx context.Context, table schema.UUID, o ImportOptions) (int, error) {
 	st, end, err := tr.begin(ctx, table)
 	if err != nil {
@@ -114,7 +119,7 @@ func (tr *Service) adopt(st *table.Store, stats *Adoption, admit func(*schema.Ta
 	var list []manifest.Written
 	for _, d := range fresh {
 		// Like Cassandra at its start, keep level and repair state, and do not read every byte.
-		w, err := tr.examine(st.Schema(), st.Dir, d, ImportOptions{KeepLevel: true, KeepRepaired: true, NoVerify: true})
+		w, err := tr.examine(st.Schema(), st.Dir, d, ImportOptions{KeepLevel: true, KeepRepaired: true, NoVerify: true, SameTable: tr.root.Restored})
 		if err != nil {
 			leave(path.Join(st.Dir, d.String()), err)
 			continue

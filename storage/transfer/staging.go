@@ -207,7 +207,7 @@ func (s *Staging) importAll(ctx context.Context, then func() error) error {
 	if !s.has(s.dir) {
 		return ErrDiscarded
 	}
-	if _, err := s.service.importFolder(ctx, s.store, s.dir, ImportOptions{Copy: true, Again: true}); errors.Is(err, sstable.ErrCorrupt) {
+	if _, err := s.service.importFolder(ctx, s.store, s.dir, ImportOptions{Copy: true, Again: true, SameTable: true}); errors.Is(err, sstable.ErrCorrupt) {
 		return errors.Join(err, removeReceived(fsys, s.dir))
 	} else if err != nil {
 		return err

@@ -119,7 +119,7 @@ func (x *excerptSchema) build() (*schema.Snapshot, error) {
 
 // extends reports whether the user type t begins with the fields of the type "old".
 func extends(t, old *schema.UserType) bool {
-	return t.IsCompatibleWith(old) && slices.Equal(t.Fields[:len(old.Fields)], old.Fields)
+	return t.IsCompatibleWith(old) && t.CheckFields(old) == nil
 }
 
 // definitions returns the types, functions and notes of the excerpt. A single table takes only the types and masking functions that it uses.

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -63,7 +65,51 @@ func matchTable(s *session, t *schema.Table, o *Options) (*target, error) {
 			return nil, fmt.Errorf("%s has no column %q: add it, or give --skip-missing-columns", to.name, c.Name)
 		}
 	}
-	return to, nil
+	return to, to.checkUserTypes(s)
+}
+
+// checkUserTypes returns an error if the cluster would read a value of a user type with other fields than it was written with.
+func (t *target) checkUserTypes(s *session) error {
+	for _, c := range t.table.AllColumns() {
+		name := t.names[c.ID]
+		if name == "" || c.Type.FirstUserType() == nil {
+			continue
+		}
+		prepared, _, err := s.Prepare(s.ctx, "SELECT "+name+" FROM "+t.name)
+		if err != nil {
+			return err
+		}
+		if prepared.Result == nil || len(prepared.Result.Columns) != 1 {
+			return fmt.Errorf("the cluster does not describe column %s of %s", name, t.name)
+		}
+		if err := checkValues(prepared.Result.Columns[0].Type, c.Type); err != nil {
+			return fmt.Errorf("column %s of %s does not fit the SSTables: %w", name, t.name, err)
+		}
+	}
+	return nil
+}
+
+// checkValues returns an error unless a column of the type "to" can take the values of a stored type. The fields of a user type that is
+// not frozen are written by their names, so their order does not matter, and the cluster itself refuses an unknown one.
+func checkValues(to, stored *types.Type) error {
+	if stored.Kind == types.UDT && stored.IsMultiCell() {
+		for i, field := range stored.Fields {
+			if at := slices.Index(to.Fields, field); at >= 0 {
+				if err := checkValues(to.Elems[at], stored.Elems[i].Freeze()); err != nil {
+					return fmt.Errorf("field %s: %w", field, err)
+				}
+			}
+		}
+		return nil
+	}
+	if err := to.CheckStoredFields(stored); err != nil {
+		return err
+	}
+	// The protocol does not say which types are frozen, and the keyspaces may differ.
+	if !schema.MovedType(to, "").Freeze().IsValueCompatibleWith(schema.MovedType(stored, "").Freeze()) {
+		return fmt.Errorf("the values have the type %s, and not %s", stored.JavaName(), to.JavaName())
+	}
+	return nil
 }
 
 // clause is a list of relations or assignments with their values.

@@ -175,14 +175,18 @@ func TestRefusalsBeforeTheFirstWrite(t *testing.T) {
 	})
 }
 
-// TestMaskWithoutAuthorizer logs in to a server that hides nothing from anybody.
+// TestMaskWithoutAuthorizer checks that only a superuser may write back what it reads from a masked column.
 func TestMaskWithoutAuthorizer(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		b := newBedWith(t, 1, "dynamic_data_masking_enabled: true\nauthenticator: PasswordAuthenticator")
 		b.run("CREATE TABLE k.m (p int PRIMARY KEY, a text MASKED WITH DEFAULT)", "INSERT INTO k.m (p, a) VALUES (1, 'secret')",
 			"CREATE ROLE ann WITH LOGIN = true AND PASSWORD = 'ann'")
 		b.user = "ann"
-		b.counts(b.edit("m", "f", "a = a + 's'", ""), 1, 0)
+		if _, err := b.edit("m", "refused", "a = a + 'x'", "").Run(harness.Context(t)); err == nil || !strings.Contains(err.Error(), "masked columns") {
+			t.Errorf("the error is %v", err)
+		}
+		b.user = "cassandra"
+		b.counts(b.edit("m", "done", "a = a + 's'", ""), 1, 0)
 		b.shows("SELECT JSON a FROM k.m", `{"a": "secrets"}`)
 	})
 }
@@ -343,5 +347,25 @@ func TestRevertChecksEachLineFirst(t *testing.T) {
 		b.write("f", b.read("f")+`{"p": 1}`+"\n")
 		b.fails(b.revert("t", "f"), "changed nothing")
 		b.shows("SELECT JSON * FROM k.t", "")
+	})
+}
+
+// TestCopyMatchesFields copies between user types of other names.
+func TestCopyMatchesFields(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		for name, fields := range map[string]string{"first": "street text, city text", "same": "street text, city text", "swapped": "city text, street text"} {
+			b.run("CREATE TYPE k."+name+" ("+fields+")", "CREATE TABLE k."+name+" (p int PRIMARY KEY, v list<frozen<"+name+">>)")
+		}
+		b.run("INSERT INTO k.first (p, v) VALUES (1, [{street: 'Main', city: 'Oslo'}])")
+		b.counts(b.copy("first", "same", ""), 1, 0)
+		b.shows("SELECT JSON v FROM k.same", `{"v": [{"street": "Main", "city": "Oslo"}]}`)
+		_, copyErr := b.copy("first", "swapped", "").Run(harness.Context(t))
+		_, diffErr := (&Diff{Pair: b.pair("first", "swapped", ""), Destination: Destination{Path: b.path("differences")}}).Run(harness.Context(t))
+		for _, err := range []error{copyErr, diffErr} {
+			if err == nil || !strings.Contains(err.Error(), "the values have the fields (street, city)") {
+				t.Errorf("the error is %v", err)
+			}
+		}
 	})
 }

@@ -186,6 +186,9 @@ func (q *selection) derive(ctx context.Context, target *table, a clause.Assignme
 		specs, err := q.load.resultColumns(ctx, "SELECT "+selector+" AS c FROM "+q.String())
 		switch {
 		case err == nil && len(specs) == 1 && isAlike(specs[0].Type, to.of):
+			if err := to.of.CheckFields(specs[0].Type); err != nil {
+				return d, fmt.Errorf("%s does not fit column %s of %v: %w. helenus unload and load match fields by their names", text, a.Column, target, err)
+			}
 			d.at = q.add(selector)
 			return d, nil
 		case err == nil:

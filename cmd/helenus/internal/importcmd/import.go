@@ -64,6 +64,7 @@ func Command() *cobra.Command {
 	fs.BoolVar(&noRoles, "no-roles", false, cli.NoRolesHelp)
 	cmd.MarkFlagsMutuallyExclusive("roles", "no-roles")
 	fs.BoolVar(&partial, "partial", false, PartialHelp)
+	o.Import.SameTable = true // the schema comes from the same folder
 	fs.BoolVar(&o.Import.Copy, "copy", true, "leave the files where they are; with --copy=false they are removed there once they are imported")
 	fs.BoolVar(&o.Import.NoVerify, "no-verify", false, "do not read every byte of the SSTables first")
 	fs.BoolVar(&o.Import.KeepLevel, "keep-level", false, "keep the levels of the SSTables")
