@@ -156,3 +156,44 @@ func TestCertificateTroubleIsSeenComing(t *testing.T) {
 		}
 	})
 }
+
+// TestRefusedCertificateIsLogged checks that the log says why, and that a client cannot flood it.
+func TestRefusedCertificateIsLogged(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		files := newStores(t)
+		s := startSite(t, 1, files.block("client", "enabled: true, require_client_auth: true"))
+		dial := func(c *tls.Certificate) error {
+			_, err := s.Dial(0, client.Options{TLS: files.client(*c)})
+			return err
+		}
+		const refused = "certificate is refused"
+		good := issue(t, "good", files.ca)
+		check(t, dial(good))
+		if strings.Contains(s.Logged(), refused) {
+			t.Error("a good certificate is logged")
+		}
+
+		old := *good
+		template := *good.Leaf
+		template.NotAfter = time.Now().Add(-time.Hour)
+		der, err := x509.CreateCertificate(rand.Reader, &template, files.ca.Leaf, good.Leaf.PublicKey, files.ca.PrivateKey)
+		check(t, err)
+		old.Certificate = [][]byte{der}
+		if dial(&old) == nil {
+			t.Error("an expired certificate is accepted")
+		}
+		contains(t, s.Logged(), refused, "CN=good", "certificate has expired")
+
+		stranger := issue(t, "stranger", nil)
+		for range 30 {
+			if dial(stranger) == nil {
+				t.Error("a certificate of another issuer is accepted")
+			}
+		}
+		contains(t, s.Logged(), "CN=stranger", "unknown authority")
+		if lines := strings.Count(s.Logged(), refused); lines > 10 {
+			t.Errorf("the log has %d such lines", lines)
+		}
+	})
+}

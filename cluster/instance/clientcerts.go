@@ -2,6 +2,8 @@ package instance
 
 import (
 	"cmp"
+	"crypto/x509"
+	"fmt"
 	"log/slog"
 	"net"
 	"sync"
@@ -33,6 +35,7 @@ func newClientCerts(block string, e *config.Encryption, log *slog.Logger) (*clie
 	}
 	o := certificates(e, log)
 	o.Block, o.ClientAuth = block, cmp.Or(o.ClientAuth, "false")
+	o.Refused = logRefusals(block, log)
 	s, err := certs.New(o)
 	if err != nil {
 		return nil, err
@@ -40,6 +43,18 @@ func newClientCerts(block string, e *config.Encryption, log *slog.Logger) (*clie
 	c := &clientCerts{Store: s, optional: e.Optional, log: log, seen: time.Now(), warnings: rate.Sometimes{Interval: 24 * time.Hour}}
 	c.warnIfEnding()
 	return c, nil
+}
+
+// logRefusals returns a function that logs why a client's certificate was refused, because the client learns only that it was. The lines
+// are limited, since anybody who reaches the port can cause them.
+func logRefusals(block string, log *slog.Logger) func(net.Addr, *x509.Certificate, error) {
+	lines := rate.NewLimiter(rate.Every(10*time.Second), 10)
+	return func(client net.Addr, c *x509.Certificate, reason error) {
+		if lines.Allow() {
+			log.Warn("A client's certificate is refused", slog.String("options", block), slog.Any("client", client),
+				slog.String("subject", fmt.Sprintf("%.200s", c.Subject)), slog.Any("reason", reason))
+		}
+	}
 }
 
 // offeredCerts reads the certificates of a client port on which nobody has enabled TLS. If that fails, it returns nil.

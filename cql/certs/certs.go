@@ -9,6 +9,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -36,6 +37,8 @@ type Options struct {
 	// AcceptedProtocols can contain TLSv1.2 and TLSv1.3. CipherSuites lists the cipher suites for TLSv1.2. An empty list means the
 	// defaults.
 	AcceptedProtocols, CipherSuites []string
+	// Refused, unless nil, is told why a connection of Store.Conn or Store.Either has refused a client's certificate.
+	Refused func(client net.Addr, certificate *x509.Certificate, reason error)
 }
 
 // Store holds certificates. It is safe for concurrent use.

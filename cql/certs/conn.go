@@ -15,7 +15,16 @@ func (t *Store) Conn(nc net.Conn, first []byte) *tls.Conn {
 	if len(first) > 0 {
 		nc = &prefixed{nc, first}
 	}
-	return tls.Server(nc, t.Server())
+	c := t.Server()
+	verify := c.VerifyConnection
+	c.VerifyConnection = func(s tls.ConnectionState) error {
+		err := verify(s)
+		if err != nil && t.o.Refused != nil && len(s.PeerCertificates) > 0 {
+			t.o.Refused(nc.RemoteAddr(), s.PeerCertificates[0], err)
+		}
+		return err
+	}
+	return tls.Server(nc, c)
 }
 
 // prefixed is a connection from which some bytes were already read.
