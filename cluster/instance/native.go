@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -29,6 +30,8 @@ type nativeTransport struct {
 
 	// disk encrypts the node's files. It is nil until the keys are loaded, and for a node in memory.
 	disk atomic.Pointer[crypt.FS]
+	// scratch is server.Options.Scratch.
+	scratch func(int64) (io.ReadWriteCloser, error)
 	// This pool accounts for the memory of client requests.
 	memory    *ram.Pool
 	address   netip.AddrPort

@@ -354,7 +354,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	native.onlyV5.Store(!cfg.Tuning.On(tuning.OlderProtocols))
 	settings.Watch(tuning.OlderProtocols, func(on int) { native.onlyV5.Store(on == 0) })
 	native.options = server.Options{
-		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads,
+		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads, Scratch: native.scratch,
 		Handler: sessions, Scheduler: n.Scheduler(), FlushLog: n.FlushLog, Refusal: n.Health.Refusal, Failed: n.Health.Failed, Logger: native.log,
 		Limits: server.Limits{
 			MaxFrame: int(cfg.MaxFrameBytes), MaxBytes: b.requests, MaxLargeBytes: b.large, Memory: native.memory, MaxHandshakes: b.handshakes,

@@ -36,6 +36,7 @@ type Request struct {
 
 	conn   *Conn
 	out    *wire.Output // the buffer returned by Begin; it belongs to the connection while the request is on its goroutine
+	tail   *tail        // nil unless the answer goes on in a file
 	prefix wire.Prefix
 	chunk  *chunk // held while detached; nil if the body is elsewhere
 	copied bool   // the body is in the decoder's memory
@@ -107,6 +108,7 @@ func (r *Request) AddWarning(text string) { r.prefix.Warnings = append(r.prefix.
 // current end. Nothing is sent before Reply. Calling Begin again starts over. Detach invalidates the buffer.
 func (r *Request) Begin() []byte {
 	stalling := r.resume()
+	r.dropTail()
 	if r.mixed {
 		r.dropOutput()
 	}
@@ -175,7 +177,13 @@ func (r *Request) endAnswer(out *wire.Output, op wire.Opcode, buf []byte) {
 	if r.prefix.Tracing || len(r.prefix.Warnings) > 0 || r.prefix.Payload != "" {
 		p = &r.prefix
 	}
-	out.End(buf, wire.Header{Version: r.Version, Response: true, Stream: r.Stream, Opcode: op}, p)
+	h := wire.Header{Version: r.Version, Response: true, Stream: r.Stream, Opcode: op}
+	if r.tail == nil {
+		out.End(buf, h, p)
+		return
+	}
+	out.EndWithTail(buf, h, p, r.tail.file, r.tail.size)
+	r.tail = nil
 }
 
 // Account returns the account that is charged for the request's memory. The memory is released when the request ends. From then on, the
@@ -201,6 +209,7 @@ func (r *Request) Compressed() bool {
 func (r *Request) DropAnswer() {
 	r.resume()
 	r.dropOutput()
+	r.dropTail()
 	r.prefix.Warnings = r.prefix.Warnings[:0]
 }
 
@@ -377,6 +386,7 @@ func (r *Request) leave() {
 
 // recycle resets r for another message.
 func (r *Request) recycle() {
+	r.dropTail()
 	r.account.Close()
 	*r = Request{Scratch: r.Scratch, ledger: r.ledger, prefix: wire.Prefix{Warnings: r.prefix.Warnings[:0]}}
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"log/slog"
 	"maps"
 	"math/rand/v2"
@@ -51,6 +52,9 @@ type Options struct {
 	Failed func(*cql.Error) error
 	// Scheduler shares the node between its clients. Nil means a scheduler of the server's own.
 	Scheduler *fair.Scheduler
+	// Scratch, unless nil, creates a temporary file for an answer that is too large for memory. The file is written, read and closed. Scratch
+	// fails if there is no room for the expected number of bytes.
+	Scratch func(expected int64) (io.ReadWriteCloser, error)
 	// Logger receives messages about connections; nil discards them.
 	Logger *slog.Logger
 }
@@ -63,6 +67,7 @@ type Server struct {
 	flushLog func() error
 	refusal  func(login bool) error
 	failed   func(*cql.Error) error
+	scratch  func(expected int64) (io.ReadWriteCloser, error) // may be nil
 	limits   Limits
 	onlyV5   *atomic.Bool
 	history  *History
@@ -124,6 +129,7 @@ func New(o Options) *Server {
 		addresses: make(map[netip.Addr]*address), done: make(chan struct{}), ended: make(chan struct{}),
 	}
 	s.onlyV5, s.history = cmp.Or(o.OnlyV5, new(atomic.Bool)), cmp.Or(o.History, new(History))
+	s.scratch = o.Scratch
 	s.log = cmp.Or(s.log, slog.New(slog.DiscardHandler))
 	if s.scheduler, s.firstParty = o.Scheduler, rand.Uint32(); s.scheduler == nil {
 		s.scheduler = fair.New(fair.Options{})

@@ -78,6 +78,9 @@ func unread(out *wire.Output) int64 {
 	if out.Len() <= smallReply {
 		return 0
 	}
+	if out.HasTail() {
+		return int64(out.Cap()) + tailMemory
+	}
 	return int64(out.Cap())
 }
 
@@ -274,7 +277,7 @@ func (c *Conn) overtake(out *wire.Output) bool {
 func (c *Conn) writeQueue(queue []*wire.Output) bool {
 	c.socket.Lock()
 	defer c.socket.Unlock()
-	if len(queue) == 1 {
+	if len(queue) == 1 && !queue[0].HasTail() {
 		return c.writeBytes(c.unsent(queue[0].Bytes()))
 	}
 	return c.writeAll(queue)
@@ -285,6 +288,13 @@ func (c *Conn) writeAll(queue []*wire.Output) bool {
 	c.iov = c.iov[:0]
 	size := 0
 	for _, out := range queue {
+		if out.HasTail() {
+			if (size > 0 && !c.writeVector()) || !c.writeWithTail(out) {
+				return false
+			}
+			size = 0
+			continue
+		}
 		b := c.unsent(out.Bytes())
 		if size+len(b) > writeStep && size > 0 {
 			if !c.writeVector() {

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"io"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
@@ -23,6 +24,9 @@ type Output struct {
 	raw         []byte // payload of the open segment if it will be compressed (v5 with lz4)
 	seg         int    // start of the open segment's payload in cur(); -1 if none is open
 	scratch     []byte // a compressed body
+	// tail, unless nil, has the last tailBytes of the only message. b then holds the start of that message, without a segment.
+	tail      io.ReadCloser
+	tailBytes int
 }
 
 // Prefix is the optional data before the message in a response. v3 has no warnings.
@@ -42,6 +46,7 @@ func (o *Output) Reset(framed bool, c Compression, keep int) {
 
 // Clear empties o. It releases each buffer whose capacity exceeds the given number of bytes.
 func (o *Output) Clear(keep int) {
+	o.dropTail()
 	if o.b = o.b[:0]; cap(o.b) > keep {
 		o.b = nil
 	}
@@ -62,7 +67,7 @@ func (o *Output) CopyTo(dst *Output) {
 }
 
 // Len returns the number of bytes collected. A v5 segment that is still being filled counts with its uncompressed size.
-func (o *Output) Len() int { return len(o.b) + len(o.raw) }
+func (o *Output) Len() int { return len(o.b) + len(o.raw) + o.tailBytes }
 
 // Cap returns the total capacity of o's buffers, in bytes.
 func (o *Output) Cap() int { return cap(o.b) + cap(o.raw) + cap(o.scratch) }

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"io"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
@@ -13,6 +14,8 @@ type RowsWriter struct {
 
 	start, countAt int
 	count          int32
+	// moved is the size of the rows that MoveTo has taken out of Buf.
+	moved int
 }
 
 // BeginRows starts a ROWS result at the end of dst.
@@ -50,7 +53,20 @@ func (w *RowsWriter) EndRow() { w.count++ }
 func (w *RowsWriter) Count() int { return int(w.count) }
 
 // Size returns the size of the result so far in bytes.
-func (w *RowsWriter) Size() int { return len(w.Buf) - w.start }
+func (w *RowsWriter) Size() int { return w.Held() + w.moved }
+
+// Held returns how many bytes of the result are in Buf.
+func (w *RowsWriter) Held() int { return len(w.Buf) - w.start }
+
+// MoveTo takes the rows out of Buf, and writes them to the tail of the message. If it is called at all, it must be called after the last
+// row too.
+func (w *RowsWriter) MoveTo(tail io.Writer) error {
+	first := w.countAt + 4
+	n, err := tail.Write(w.Buf[first:])
+	w.Buf = w.Buf[:first]
+	w.moved += n
+	return err
+}
 
 // Finish writes the row count and returns the buffer. The paging state is often known only after the rows were written. In that case, pass
 // it here instead of in RowsOptions, and Finish inserts it before the rows. Pass nil for the last page.

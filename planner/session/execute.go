@@ -177,6 +177,9 @@ func (k *call) result(res exec.Result, err error) error {
 	for _, w := range res.Warnings {
 		k.r.AddWarning(w)
 	}
+	if err == nil && k.out.file != nil {
+		err = k.out.moveRows()
+	}
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"io"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
@@ -25,6 +26,9 @@ type sink struct {
 	// small is true while the answer is expected to be small.
 	small bool
 	tab   ram.Tab
+	// file is nil unless the rows go to a temporary file. lacksFile is true if the node could not create one.
+	file      io.Writer
+	lacksFile bool
 	// extraTime is what the tombstones between the rows have added to the read's timeout (see shareTime).
 	extraTime time.Duration
 }
@@ -62,13 +66,17 @@ func (s *sink) Begin(columns []planner.Spec) error {
 // maxResult is the maximum size of one page, or of a result without paging, in bytes. It is the largest frame that the protocol allows.
 const maxResult = 256 << 20
 
-// This method charges the request for the memory of an answer of the given size in bytes. It adds a quarter to the size, because the
-// answer's buffer grows by a quarter at a time. It doubles the amount for a large answer that will be compressed.
-func (s *sink) charge(size int) error {
-	if size += size / 4; size > largeBody && s.k.r.Compressed() {
+// charge charges the request for the memory of an answer of the given size in bytes.
+func (s *sink) charge(size int) error { return s.tab.Fit(s.cost(size)) }
+
+// cost returns the memory of an answer of the given size in bytes. It adds a quarter to the size, because the answer's buffer grows by a
+// quarter at a time. It doubles the amount for a large answer that will be compressed in memory.
+func (s *sink) cost(size int) int {
+	size += size / 4
+	if size > largeBody && s.file == nil && s.k.r.Compressed() {
 		size *= 2
 	}
-	return s.tab.Fit(size)
+	return size
 }
 
 // errTooLong aborts a read that was expected to be small. Clients never see it, but its type keeps the coordinator from taking it for a
@@ -95,15 +103,21 @@ func (s *sink) Row(cells [][]byte) error {
 	if s.small && size > smallBytes {
 		return errTooLong
 	}
-	if err := s.charge(int(min(size, maxResult))); err != nil {
+	more := int(min(size, maxResult)) - s.rows.Size()
+	if size > smallBytes {
+		if err := s.makeRoom(more); err != nil {
+			return err
+		}
+	}
+	held := s.rows.Held() + more
+	if err := s.charge(held); err != nil {
 		return err
 	}
 	if size > maxResult {
 		return s.tooLarge()
 	}
-	more := int(size) - s.rows.Size()
 	if cap(s.rows.Buf)-len(s.rows.Buf) < more { // the answer moves to a new buffer, and the old one becomes garbage
-		s.tab.Account().Expect(int(size))
+		s.tab.Account().Expect(held)
 	}
 	s.rows.Grow(more)
 	for _, c := range cells {

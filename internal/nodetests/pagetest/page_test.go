@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/instance/localring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/types"
@@ -33,9 +34,9 @@ type shelf struct {
 	transactional bool
 }
 
-func openShelf(t *testing.T, nodes int, settings, options string) *shelf {
+func openShelf(t *testing.T, nodes int, settings, options string, changes ...func(*localring.Options)) *shelf {
 	s := &shelf{Site: site.Start(t, nodes, "num_tokens: 2\nauto_repair: false\ncql_dialect: 6.0\n"+
-		"materialized_views_enabled: true\nbatch_size_warn_threshold: 1024KiB\nbatch_size_fail_threshold: 2048KiB\n"+settings)}
+		"materialized_views_enabled: true\nbatch_size_warn_threshold: 1024KiB\nbatch_size_fail_threshold: 2048KiB\n"+settings, changes...)}
 	s.full, s.short = s.dial(false), s.dial(true)
 	s.Run(s.full, fmt.Sprintf("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': %d}", nodes),
 		"CREATE TABLE k.t (k int, c int, v int, pad blob, PRIMARY KEY (k, c)) WITH compression = {'enabled': false}"+options)
@@ -304,26 +305,6 @@ func TestPageTimesOut(t *testing.T) {
 			if err != nil || len(res.Rows) != 1 || types.Int32(res.Rows[0][0]) != 5*share || time.Since(began) < 2*time.Minute {
 				t.Errorf("%s with a page size of %d, after %v: %v, %v", text, size, time.Since(began), res.Rows, err)
 			}
-		}
-	})
-}
-
-// TestPageThatCannotFit asks for a page that is larger than the node's memory for requests.
-func TestPageThatCannotFit(t *testing.T) {
-	harness.Tier2(t)
-	harness.Bubble(t, func(t *testing.T) {
-		s := openShelf(t, 1, "memory_limit: 128MiB\n", "")
-		s.insert(0, 0, 40, 1<<20)
-		const all = "SELECT k, c, pad FROM k.t"
-		p := wire.QueryParams{Consistency: cql.One, PageSize: 5000}
-		_, err := send(s.full, all, p)
-		if e := errorWith(err, cql.CodeInvalid); e == nil || !strings.Contains(e.Message, "The page size is 5000") {
-			t.Errorf("the error is %v", err)
-		}
-		s.read(s.short, queries[0], all, len(s.live), p)
-		p.PageSize = 10
-		if s.read(s.full, queries[0], all, len(s.live), p) > 0 {
-			t.Error("a smaller page is not full")
 		}
 	})
 }
