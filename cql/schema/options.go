@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -213,7 +214,14 @@ func parseCaching(m map[string]string) (map[string]string, error) {
 				return nil, cql.Configf("Invalid value '%s' for caching sub-option 'rows_per_partition': "+
 					"only 'ALL', 'NONE', and integer values are allowed", v)
 			}
-			upper = strconv.Itoa(int(n))
+			switch n {
+			case 0:
+				upper = "NONE"
+			case math.MaxInt32:
+				upper = "ALL"
+			default:
+				upper = strconv.Itoa(int(n))
+			}
 		}
 		r["rows_per_partition"] = upper
 	}

@@ -141,10 +141,6 @@ func CreateView(s *Snapshot, env *Env, d ViewDef) (Result, error) {
 	if err := p.allow(tableOptions); err != nil {
 		return Result{}, err
 	}
-	if p.has("default_time_to_live") {
-		return Result{}, cql.Invalidf("Cannot set default_time_to_live for a materialized view. Data in a materialized view always expire at the same " +
-			"time than the corresponding data in the parent table.")
-	}
 	if b.t.ID, err = tableID(s, env, p, ""); err != nil {
 		return Result{}, err
 	}
@@ -154,6 +150,10 @@ func CreateView(s *Snapshot, env *Env, d ViewDef) (Result, error) {
 	}
 	if err := cmp.Or(b.t.Options.validate(), setMode(p, b.t)); err != nil {
 		return Result{}, err
+	}
+	if b.t.Options.DefaultTTL > 0 {
+		return Result{}, cql.Invalidf("Cannot set default_time_to_live for a materialized view. Data in a materialized view always expire at the same " +
+			"time than the corresponding data in the parent table.")
 	}
 	if err := checkTableName(d.Keyspace, d.Name); err != nil {
 		return Result{}, err
