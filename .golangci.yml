@@ -67,6 +67,14 @@ linters:
         linters: [nilerr]
       - path: ^planner/termassign\.go # a literal that fails its own check does not suit
         linters: [nilerr]
+      - path: _test\.go # the speed of a test's strings does not matter
+        linters: [modernize]
+        text: stringsbuilder|fmtappendf
+      - path: ^cluster/tables/viewbuild/viewbuilder\.go # the value is used for its length
+        linters: [staticcheck]
+        text: "SA4006: this value of id "
+issues:
+  max-same-issues: 0 # one run shows all
 formatters:
   enable:
     - gofmt
