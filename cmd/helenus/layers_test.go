@@ -45,7 +45,8 @@ func readImports(t *testing.T) map[string][]string {
 		found := imports[pkg]
 		for _, spec := range f.Imports {
 			imported, isOurs := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`)+"/", module+"/")
-			if imported = path.Clean(imported); isOurs && !slices.Contains(found, imported) {
+			imported = path.Clean(imported)
+			if isOurs && !slices.Contains(found, imported) {
 				found = append(found, imported)
 			}
 		}
