@@ -119,10 +119,11 @@ type integerSum struct {
 
 // add adds n to the sum.
 func (s *integerSum) add(n int64) {
-	var exact bool
-	if s.sum, exact = addExact(s.sum, n); !exact {
+	sum, exact := addExact(s.sum, n)
+	if !exact {
 		s.wraps += int64(cmp.Compare(n, 0))
 	}
+	s.sum = sum
 }
 
 // Add adds the value unless it is null.
