@@ -232,8 +232,9 @@ func (r *Restrictions) supporting(x *restriction) *schema.Index {
 	return r.attachedTo(x)
 }
 
-// attachedTo returns a storage-attached index that supports the restriction x. If x has several parts, each must be supported by such an
-// index. Otherwise the result is nil. Source: StorageAttachedIndex.supportsExpression.
+// attachedTo returns a storage-attached index that supports the restriction x. If x has several parts, an index for one of them is
+// enough, and the others are filters. The result is nil if there is no such index.
+// Source: StorageAttachedIndex.supportsExpression.
 func (r *Restrictions) attachedTo(x *restriction) *schema.Index {
 	if len(x.columns) > 1 {
 		return nil
@@ -253,9 +254,10 @@ func (r *Restrictions) attachedTo(x *restriction) *schema.Index {
 		index := x.terms[0].analyzed
 		for i := 0; i < len(x.terms) && x.terms[i].analyzed == nil; i++ {
 			target, served := targetOf[x.terms[i].op]
-			if index = r.Table.AttachedOn(c, target); index == nil || !served {
+			if !served {
 				return nil
 			}
+			index = cmp.Or(index, r.Table.AttachedOn(c, target))
 		}
 		return index
 	}

@@ -1,6 +1,9 @@
 package function
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -16,13 +19,17 @@ func collectionFactories() map[string]*factory {
 
 	of := func(p param, ret func(t *types.Type) *types.Type, f func(t *types.Type, elems [][]byte) ([]byte, error)) *factory {
 		return &factory{params: []param{p}, make: func(name string, args []*types.Type, _ *types.Type) (*Function, error) {
-			return scalar(name, args, ret(args[0]), func(values [][]byte) ([]byte, error) {
-				elems, err := types.AllElements(values[0], len(args[0].Elems))
+			call := func(_ *Env, values [][]byte) ([]byte, error) {
+				if isNull(args[0], values[0]) {
+					return nil, nil
+				}
+				elems, err := validElements(args[0], values[0])
 				if err != nil {
 					return nil, err
 				}
 				return f(args[0], elems)
-			}), nil
+			}
+			return &Function{Name: name, Args: args, Return: ret(args[0]), Call: call, Pure: true}, nil
 		}}
 	}
 	elementType := func(t *types.Type) *types.Type { return t.Elems[0] }
@@ -35,6 +42,21 @@ func collectionFactories() map[string]*factory {
 		"collection_sum":   of(numeric, elementType, sumElements),
 		"collection_avg":   of(numeric, elementType, averageElements),
 	}
+}
+
+// validElements validates a collection and returns its elements, or its keys and values in turns. A list may hold nulls, as that of ttl(m)
+// does for the entries that never expire.
+func validElements(t *types.Type, v []byte) ([][]byte, error) {
+	elems, err := types.AllElements(v, len(t.Elems))
+	if err != nil || t.Kind != types.List || !slices.ContainsFunc(elems, func(e []byte) bool { return e == nil }) {
+		return elems, cmp.Or(t.Validate(v), err)
+	}
+	for _, e := range elems {
+		if e != nil {
+			err = cmp.Or(err, t.Elems[0].Validate(e))
+		}
+	}
+	return elems, err
 }
 
 // mapKeys implements map_keys, which returns the keys as a frozen set.
@@ -78,11 +100,11 @@ func averageElements(t *types.Type, elems [][]byte) ([]byte, error) {
 	return accumulate(newAverage(t.Elems[0]), elems)
 }
 
-// extremeOf returns the lowest element if the sign is -1, and the greatest element if it is 1. It returns nil if there are no elements.
+// extremeOf returns the lowest element if the sign is -1, and the greatest element if it is 1. It passes over nulls.
 func extremeOf(t *types.Type, elems [][]byte, sign int) []byte {
 	var best []byte
-	for i, e := range elems {
-		if i == 0 || t.Elems[0].Compare(e, best)*sign > 0 {
+	for _, e := range elems {
+		if e != nil && (best == nil || t.Elems[0].Compare(e, best)*sign > 0) {
 			best = e
 		}
 	}
