@@ -248,10 +248,10 @@ func TestValuesRoundTrip(t *testing.T) {
 func TestSortSignatures(t *testing.T) {
 	const in = "error 0x2200 x (known type signatures: s.g : (int, text) -> int, s.f : (map<int, int>) -> int)"
 	const want = "error 0x2200 x (known type signatures: s.f : (map<int, int>) -> int, s.g : (int, text) -> int)"
-	if got := sortSignatures(in); got != want {
+	if got := SortSignatures(in); got != want {
 		t.Errorf("%s", got)
 	}
-	if got := sortSignatures("error 0x2200 other"); got != "error 0x2200 other" {
+	if got := SortSignatures("error 0x2200 other"); got != "error 0x2200 other" {
 		t.Errorf("%s", got)
 	}
 }

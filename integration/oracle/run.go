@@ -212,8 +212,8 @@ var (
 // signatures matches the list of function signatures in an error message. Cassandra lists them in the arbitrary order of a hash table.
 var signatures = regexp.MustCompile(`(?:type|following) signatures: (.*)\)`)
 
-// sortSignatures sorts the functions listed in an error.
-func sortSignatures(line string) string {
+// SortSignatures sorts the functions listed in an error.
+func SortSignatures(line string) string {
 	at := signatures.FindStringSubmatchIndex(line)
 	if at == nil {
 		return line
@@ -229,7 +229,7 @@ func sortSignatures(line string) string {
 
 // mask replaces the parts of a line that vary between runs.
 func (s *Step) mask(line string) string {
-	line = sortSignatures(line)
+	line = SortSignatures(line)
 	for _, m := range s.Masks {
 		switch m {
 		case "uuid":

@@ -69,7 +69,8 @@ func (c *campaign) compare(s *script, key int, want, got [][]string) (*oracle.Di
 	line := strings.ReplaceAll(strings.Join(steps, "; "), "\n", " ")
 	answers := func(lines [][]string) (list []oracle.Answer) {
 		for i := range lines {
-			list = append(list, oracle.Answer{Title: line, Line: i + 1, Lines: lines[i]})
+			sorted := append([]string{oracle.SortSignatures(lines[i][0])}, lines[i][1:]...)
+			list = append(list, oracle.Answer{Title: line, Line: i + 1, Lines: sorted})
 		}
 		return list
 	}
@@ -87,7 +88,8 @@ func (c *campaign) askCassandra(s *script) (answers [][][]string, err error) {
 	file := filepath.Join(c.keep, fmt.Sprintf("%s-%.8x.json", s.name, sha256.Sum256(fmt.Append(nil, *s))))
 	if c.keep != "" {
 		if data, err := os.ReadFile(file); err == nil {
-			return answers, json.Unmarshal(data, &answers)
+			err = json.Unmarshal(data, &answers)
+			return answers, err
 		}
 	}
 	x, err := s.play(c.cassandra, func() error { return nil })
