@@ -110,6 +110,9 @@ func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) 
 		if t := n.column.Type; t.Kind != types.Vector || t.Elems[0].Kind != types.Float {
 			return nil, cql.Invalidf("ANN ordering is only supported on float vector indexes")
 		}
+		if n.column.IsPrimaryKey() { // a ranking goes with any restriction on such a column
+			continue
+		}
 		if err := r.add(&restriction{kind: isEQ, columns: []*schema.Column{n.column}}, kind, true); err != nil {
 			return nil, err
 		}

@@ -1,0 +1,35 @@
+--- Searches by a vector that is part of the primary key.
+CREATE KEYSPACE o_vector_keys WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
+USE o_vector_keys;
+CREATE TABLE c (k int, at vector<float, 2>, n int, v int, PRIMARY KEY (k, at, n));
+CREATE TABLE p (k int, at vector<float, 2>, n int, v int, PRIMARY KEY ((k, at), n));
+SELECT * FROM c ORDER BY at ANN OF [1, 0] LIMIT 1;
+SELECT * FROM p ORDER BY at ANN OF [1, 0] LIMIT 1;
+CREATE INDEX ON c (at) USING 'sai';
+CREATE INDEX ON c (v) USING 'sai';
+CREATE INDEX ON p (at) USING 'sai';
+CREATE INDEX ON p (v) USING 'sai';
+-- wait 3000
+INSERT INTO c (k, at, n, v) VALUES (1, [1, 0], 1, 1);
+INSERT INTO c (k, at, n, v) VALUES (1, [1, 1], 2, 2);
+INSERT INTO c (k, at, n, v) VALUES (2, [0, 1], 3, 2);
+INSERT INTO c (k, at, n) VALUES (3, [-1, 2], 4);
+SELECT * FROM c ORDER BY at ANN OF [1, 0.1] LIMIT 10;
+SELECT n FROM c ORDER BY at ANN OF [0, 1] LIMIT 2;
+SELECT v, similarity_cosine(at, [1, 0]) FROM c ORDER BY at ANN OF [1, 0] LIMIT 1;
+SELECT * FROM c WHERE k = 1 ORDER BY at ANN OF [0, 1] LIMIT 1;
+SELECT * FROM c WHERE k = 1 AND at = [1, 0] ORDER BY at ANN OF [0, 1] LIMIT 1;
+DELETE FROM c WHERE k = 1 AND at = [1, 0];
+SELECT * FROM c ORDER BY at ANN OF [1, 0.1] LIMIT 10;
+INSERT INTO p (k, at, n, v) VALUES (1, [1, 0], 1, 1);
+INSERT INTO p (k, at, n, v) VALUES (1, [1, 1], 2, 2);
+INSERT INTO p (k, at, n, v) VALUES (2, [0, 1], 3, 2);
+INSERT INTO p (k, at, n) VALUES (3, [-1, 2], 4);
+SELECT * FROM p ORDER BY at ANN OF [1, 0.1] LIMIT 10;
+SELECT n FROM p ORDER BY at ANN OF [0, 1] LIMIT 2;
+SELECT v, similarity_cosine(at, [1, 0]) FROM p ORDER BY at ANN OF [1, 0] LIMIT 1;
+SELECT * FROM p WHERE v = 2 ORDER BY at ANN OF [1, 0.1] LIMIT 1;
+SELECT * FROM p WHERE k = 1 ORDER BY at ANN OF [0, 1] LIMIT 1;
+SELECT * FROM p WHERE k = 1 AND at = [1, 0] ORDER BY at ANN OF [0, 1] LIMIT 1;
+DELETE FROM p WHERE k = 1 AND at = [1, 0];
+SELECT * FROM p ORDER BY at ANN OF [1, 0.1] LIMIT 10;
