@@ -114,6 +114,7 @@ func TestResultsAfterRestart(t *testing.T) {
 		preparesAgain, described bool
 	}{
 		{name: "added column", text: "SELECT * FROM ks.t", changes: addColumn, described: true},
+		{name: "added column, prepared again", text: "SELECT * FROM ks.t", changes: addColumn, preparesAgain: true, described: true},
 		{name: "table created anew", text: "SELECT v FROM ks.t", described: true,
 			changes: []string{"DROP TABLE ks.t", "CREATE TABLE ks.t (k int PRIMARY KEY, v float)"}},
 		{name: "named column", text: "SELECT v FROM ks.t", changes: addColumn, preparesAgain: true},

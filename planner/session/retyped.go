@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/parser/ast"
 )
 
 // A schema change can give a prepared statement other types, while its id stays the same. A client that still has the old types would
@@ -112,7 +113,18 @@ func (p *preparedResults) has(st *statement) bool {
 }
 
 // knowsResult reports whether a client before protocol v5 can decode the rows of st without their description. Some drivers keep the
-// old result columns when they prepare again, so a PREPARE proves nothing if the columns have changed.
+// old result columns when they prepare again, so a PREPARE proves nothing if the columns have changed, or if any added column changes them.
 func (c *conn) knowsResult(st *statement) bool {
-	return !st.retyped() && c.results.has(st)
+	return !st.retyped() && !st.selectsAll && c.results.has(st)
+}
+
+// selectsAll reports whether a statement returns the rows of a SELECT *.
+func selectsAll(st ast.Statement) bool {
+	switch st := st.(type) {
+	case *ast.Select:
+		return len(st.Items) == 0 && !st.JSON
+	case *ast.Transaction:
+		return st.Select != nil && selectsAll(st.Select.Statement)
+	}
+	return false
 }

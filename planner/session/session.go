@@ -368,6 +368,7 @@ func (h *Handler) compile(snap *schema.Snapshot, keyspace, text string, tab *ram
 	}
 	st := newStatement(plan)
 	st.specBytes, st.event, st.qualified = specs, eventOf(p.Statement, plan, keyspace), isQualified(p.Statement)
+	st.selectsAll = selectsAll(p.Statement)
 	return st, p, nil
 }
 

@@ -32,6 +32,8 @@ type statement struct {
 	literals []string
 	// qualified is true if the statement's text names its keyspace.
 	qualified bool
+	// selectsAll is true if the result has all columns of a table, however many those are.
+	selectsAll bool
 	// shared is true if the plan is valid for all statements that differ from this one only in their literals.
 	shared bool
 	// large holds the connections on which the last execution was not small, and "long" those on which it has done much work.
