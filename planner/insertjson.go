@@ -110,7 +110,7 @@ func (j *JSONInsert) Bind(env *Env) (*Env, error) {
 			continue
 		}
 		if v.Bytes, err = c.Type.FromJSON(decoded); err != nil {
-			if errors.Is(err, types.ErrDuration) {
+			if types.KeepsItsText(err) {
 				return nil, err
 			}
 			return nil, cql.Invalidf("Error decoding JSON value for %s: %s", c.Name, err)

@@ -265,8 +265,10 @@ func (x *collectionSelector) Eval(in *Input, env *Env) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if v == nil && x.typ.Kind == types.Vector {
-			return nil, cql.Invalidf("null is not supported inside vectors")
+		if x.typ.Kind == types.Vector {
+			if err := x.typ.CheckItem(v); err != nil {
+				return nil, err
+			}
 		}
 		if v == nil && (x.typ.Kind == types.Set || x.typ.Kind == types.Map && i%2 == 0) {
 			return nil, cql.Invalidf("null is not supported inside collections")

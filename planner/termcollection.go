@@ -243,8 +243,8 @@ func (t *vectorTerm) Eval(env *Env) ([]byte, bool, error) {
 		if err != nil {
 			return nil, false, err
 		}
-		if b == nil {
-			return nil, false, cql.Invalidf("null is not supported inside vectors")
+		if err := t.typ.CheckItem(b); err != nil {
+			return nil, false, err
 		}
 		if err := env.Memory.Take(2 * len(b)); err != nil {
 			return nil, false, err

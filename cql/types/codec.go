@@ -167,7 +167,21 @@ func (t *Type) NextItem(v []byte) (elem, tail []byte, ok bool) {
 	return tail[:n:n], tail[n:], true
 }
 
-// AppendItem appends one element to a vector. t is the type of the vector.
+// ErrNullItem is the error for an element of a vector that is null, or that is empty and so has no value.
+var ErrNullItem = cql.Invalidf("null is not supported inside vectors")
+
+// CheckItem returns ErrNullItem if elem cannot be an element of the vector type t. Only strings and blobs may be empty there. Source:
+// org.apache.cassandra.cql3.Vectors.DelayedValue.bind.
+func (t *Type) CheckItem(elem []byte) error {
+	of := t.Elems[0]
+	mayBeEmpty := of.IsString() || of.Kind == Blob || of.Kind == Custom
+	if elem == nil || (len(elem) == 0 && !mayBeEmpty) {
+		return ErrNullItem
+	}
+	return nil
+}
+
+// AppendItem appends one element to a vector. t is the type of the vector. The element must pass CheckItem.
 func (t *Type) AppendItem(dst, elem []byte) []byte {
 	if _, fixed := t.Elems[0].FixedLen(); !fixed {
 		dst = vint.Append(dst, uint64(len(elem)))

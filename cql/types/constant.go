@@ -95,6 +95,9 @@ func (t *Type) FromConstant(kind ConstKind, text string) ([]byte, error) {
 		if err != nil {
 			return nil, cql.Invalidf("cannot parse '%s' as hex bytes", text)
 		}
+		if t.Kind == Custom { // as in Cassandra, such a constant is checked only if it is written
+			return v, nil
+		}
 		return v, t.Validate(v)
 	case t.Kind == Counter:
 		return TBigint.FromString(text)

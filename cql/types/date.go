@@ -66,7 +66,7 @@ func parseTime(s string) ([]byte, error) {
 		}
 		return AppendInt64(nil, n), nil
 	}
-	n, ok := parseTimeOfDay(s)
+	n, ok := parseTimeOfDay(strings.TrimFunc(s, func(r rune) bool { return r <= ' ' }))
 	if !ok {
 		return nil, cql.Invalidf("(TimeType) Unable to coerce '%s' to a formatted time (long)", s)
 	}

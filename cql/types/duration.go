@@ -22,26 +22,32 @@ func AppendDuration(dst []byte, d DurationValue) []byte {
 // ParseDurationBytes decodes a duration. Like Cassandra, it ignores further bytes. The error is an InvalidRequest.
 // Source: DurationSerializer.validate.
 func ParseDurationBytes(v []byte) (DurationValue, error) {
+	d, _, err := cutDuration(v)
+	return d, err
+}
+
+// cutDuration is ParseDurationBytes, and also returns the bytes after the duration.
+func cutDuration(v []byte) (d DurationValue, rest []byte, err error) {
 	if len(v) < 3 {
-		return DurationValue{}, cql.Invalidf("Expected at least 3 bytes for a duration (%d)", len(v))
+		return DurationValue{}, nil, cql.Invalidf("Expected at least 3 bytes for a duration (%d)", len(v))
 	}
 	months, v, ok1 := vint.ReadSigned(v)
 	days, v, ok2 := vint.ReadSigned(v)
-	nanos, _, ok3 := vint.ReadSigned(v)
+	nanos, rest, ok3 := vint.ReadSigned(v)
 	switch {
 	case !ok1 || !ok2 || !ok3:
-		return DurationValue{}, cql.Invalidf("Not enough bytes to read a duration")
+		return DurationValue{}, nil, cql.Invalidf("Not enough bytes to read a duration")
 	case months != int64(int32(months)):
-		return DurationValue{}, cql.Invalidf("The duration months must be a 32 bits integer but was: %d", months)
+		return DurationValue{}, nil, cql.Invalidf("The duration months must be a 32 bits integer but was: %d", months)
 	case days != int64(int32(days)):
-		return DurationValue{}, cql.Invalidf("The duration days must be a 32 bits integer but was: %d", days)
+		return DurationValue{}, nil, cql.Invalidf("The duration days must be a 32 bits integer but was: %d", days)
 	}
-	d := DurationValue{int32(months), int32(days), nanos}
+	d = DurationValue{int32(months), int32(days), nanos}
 	if !d.oneSign() {
-		return DurationValue{}, cql.Invalidf("The duration months, days and nanoseconds must be all of the same sign (%d, %d, %d)",
+		return DurationValue{}, nil, cql.Invalidf("The duration months, days and nanoseconds must be all of the same sign (%d, %d, %d)",
 			months, days, nanos)
 	}
-	return d, nil
+	return d, rest, nil
 }
 
 // oneSign reports whether all non-zero fields of d have the same sign.

@@ -35,8 +35,11 @@ func (t *Type) FromString(s string) ([]byte, error) {
 		}
 		return []byte(s), nil
 	case Blob, Custom:
-		if components := t.components(); components != nil {
-			return compositeFromString(components, s)
+		if c := t.composite(); c != nil {
+			return c.fromString(s)
+		}
+		if u, ok := ParseUUID(s); ok && t.Class == lexicalUUID {
+			return u[:], nil
 		}
 		v, err := hex.DecodeString(s)
 		if err != nil {

@@ -2,6 +2,7 @@ package types
 
 import (
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"math/big"
 	"strconv"
@@ -25,6 +26,9 @@ func (t *Type) FromJSON(decoded any) ([]byte, error) {
 	case List, Set, Map, Tuple, UDT, Vector:
 		return t.compoundFromJSON(decoded)
 	case Blob, Custom:
+		if t.Class == lexicalUUID && isString && !strings.HasPrefix(s, "0x") {
+			return t.FromString(s)
+		}
 		return blobFromJSON(decoded)
 	case Varint:
 		if text := javaString(decoded); text != "" {
@@ -55,6 +59,9 @@ func (t *Type) FromJSON(decoded any) ([]byte, error) {
 	}
 	return nil, cql.Invalidf("Expected %s, but got a %s: %s", t.jsonForm(), javaClass(decoded), javaString(decoded))
 }
+
+// KeepsItsText reports whether Cassandra passes an error of FromJSON to the client as it is. It wraps the others in a longer message.
+func KeepsItsText(err error) bool { return errors.Is(err, ErrDuration) || errors.Is(err, ErrNullItem) }
 
 // jsonForm describes the JSON value that type t expects, in the words of Cassandra's error messages.
 func (t *Type) jsonForm() string {
@@ -222,6 +229,9 @@ func (t *Type) vectorFromJSON(list []any) ([]byte, error) {
 	}
 	var out []byte
 	for _, e := range elems {
+		if err := t.CheckItem(e); err != nil {
+			return nil, err
+		}
 		out = t.AppendItem(out, e)
 	}
 	return out, nil

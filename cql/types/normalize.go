@@ -27,7 +27,7 @@ func (t *Type) Normalize(v []byte) ([]byte, error) {
 		}
 		return v, nil
 	}
-	if err := t.validateCollection(v, true); err != nil {
+	if err := t.validateCollection(v, true, false); err != nil {
 		return nil, err
 	}
 	return t.canonical(t.emptyToNull(v)), nil

@@ -24,6 +24,14 @@ func (t *Type) FixedLen() (n int, ok bool) {
 	return 0, false
 }
 
+// StoredLen is like FixedLen, but for the values in an SSTable. It also knows the length of LexicalUUIDType.
+func (t *Type) StoredLen() (n int, ok bool) {
+	if t.Class == lexicalUUID {
+		return 16, true
+	}
+	return t.FixedLen()
+}
+
 // AllowsEmpty reports whether t has an empty value, of length zero. Source: AbstractType.allowsEmpty.
 func (t *Type) AllowsEmpty() bool {
 	switch t.Kind {

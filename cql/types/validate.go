@@ -1,6 +1,8 @@
 package types
 
 import (
+	"cmp"
+	"encoding/binary"
 	"unicode/utf8"
 
 	"github.com/helenusdb/helenus/cql"
@@ -11,13 +13,27 @@ import (
 // allocate memory. A counter is checked as a bigint.
 //
 // Source: the serializers' validate methods, org.apache.cassandra.serializers; TupleType, UserType and VectorType.validate.
-func (t *Type) Validate(v []byte) error {
+func (t *Type) Validate(v []byte) error { return t.validate(v, false) }
+
+// ValidateStored checks a value that is about to be stored. Beyond Validate, it accepts two things that Cassandra stores too: an empty
+// smallint, tinyint or duration, which JSON can give, and a null element of a list (see Normalize).
+//
+// Deviation: it refuses two things that drivers cannot decode: bytes after a duration, and an element of a vector that fails CheckItem.
+func (t *Type) ValidateStored(v []byte) error { return t.validate(v, true) }
+
+// validate implements ValidateStored if "stored" is true, and otherwise Validate.
+func (t *Type) validate(v []byte, stored bool) error {
 	if v == nil {
 		return nil
 	}
-	switch t.Kind {
-	case Blob, Varint, Custom:
+	if stored && len(v) == 0 && (t.Kind == Smallint || t.Kind == Tinyint || t.Kind == Duration) {
 		return nil
+	}
+	switch t.Kind {
+	case Blob, Varint:
+		return nil
+	case Custom:
+		return t.validateCustom(v)
 	case Ascii:
 		return validateASCII(v)
 	case Text:
@@ -47,17 +63,39 @@ func (t *Type) Validate(v []byte) error {
 		}
 		return nil
 	case Duration:
-		_, err := ParseDurationBytes(v)
+		_, rest, err := cutDuration(v)
+		if stored && len(rest) > 0 {
+			return cql.Invalidf("Unexpected extraneous bytes after duration value")
+		}
 		return err
 	case List, Set, Map:
-		return t.validateCollection(v, false)
+		return t.validateCollection(v, stored && t.Kind == List, stored)
 	case Tuple, UDT:
-		return t.validateFields(v)
+		return t.validateFields(v, stored)
 	case Vector:
-		return t.validateVector(v)
+		return t.validateVector(v, stored)
 	}
 	if len(v) > 0 {
 		return cql.Invalidf("EmptyType only accept empty values")
+	}
+	return nil
+}
+
+// ValidateCell checks the path and the value of a cell whose column has the type t, by the rules of ValidateStored.
+func (t *Type) ValidateCell(path, value []byte) error {
+	switch {
+	case t.Kind == Counter: // the value is an increment or a list of shards
+		return nil
+	case !t.IsMultiCell():
+		return t.ValidateStored(value)
+	case t.Kind == List:
+		return t.Elems[0].ValidateStored(value)
+	case t.Kind == Set:
+		return t.Elems[0].ValidateStored(path)
+	case t.Kind == Map:
+		return cmp.Or(t.Elems[0].ValidateStored(path), t.Elems[1].ValidateStored(value))
+	case len(path) == 2 && int(binary.BigEndian.Uint16(path)) < len(t.Elems):
+		return t.Elems[binary.BigEndian.Uint16(path)].ValidateStored(value)
 	}
 	return nil
 }
@@ -150,7 +188,7 @@ func (t *Type) validateLength(v []byte) error {
 }
 
 // validateCollection checks a list, set or map. Null elements are allowed only if the parameter "nulls" is true.
-func (t *Type) validateCollection(v []byte, nulls bool) error {
+func (t *Type) validateCollection(v []byte, nulls, stored bool) error {
 	n, rest, err := Elements(v)
 	if err != nil {
 		return t.errShort()
@@ -166,7 +204,7 @@ func (t *Type) validateCollection(v []byte, nulls bool) error {
 		if elem == nil && !nulls {
 			return cql.Invalidf("Null value read when not allowed")
 		}
-		if err := t.Elems[i%len(t.Elems)].Validate(elem); err != nil {
+		if err := t.Elems[i%len(t.Elems)].validate(elem, stored); err != nil {
 			return err
 		}
 		rest = tail
@@ -181,7 +219,7 @@ func (t *Type) validateCollection(v []byte, nulls bool) error {
 func (t *Type) errShort() error { return cql.Invalidf("Not enough bytes to read a %s", t.Kind) }
 
 // validateFields checks a tuple or UDT. The value may lack fields at the end, but it must not have more fields than the type.
-func (t *Type) validateFields(v []byte) error {
+func (t *Type) validateFields(v []byte, stored bool) error {
 	for i, e := range t.Elems {
 		if len(v) == 0 {
 			return nil
@@ -197,7 +235,7 @@ func (t *Type) validateFields(v []byte) error {
 			}
 			return cql.Invalidf("Not enough bytes to read %s%dth component", size, i)
 		}
-		if err := e.Validate(field); err != nil {
+		if err := e.validate(field, stored); err != nil {
 			if t.Kind == UDT {
 				return cql.Invalidf("Failure validating the %dth field %s; %s", i, t.Fields[i], err.Error())
 			}
@@ -216,16 +254,22 @@ func (t *Type) validateFields(v []byte) error {
 }
 
 // validateVector checks that a vector has exactly as many elements as its type requires, and that each element is valid.
-func (t *Type) validateVector(v []byte) error {
+func (t *Type) validateVector(v []byte, stored bool) error {
 	if len(v) == 0 {
 		return cql.Invalidf("Invalid empty vector value")
+	}
+	if size, _ := t.FixedLen(); t.Elems[0].IsFloating() && len(v) == size {
+		return nil // any bytes are a number
 	}
 	for range t.Dim {
 		elem, tail, ok := t.NextItem(v)
 		if !ok {
 			return cql.Invalidf("Not enough bytes to read a %s", t)
 		}
-		if err := t.Elems[0].Validate(elem); err != nil {
+		if err := t.CheckItem(elem); err != nil && stored {
+			return err
+		}
+		if err := t.Elems[0].validate(elem, stored); err != nil {
 			return err
 		}
 		v = tail

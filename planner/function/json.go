@@ -41,7 +41,7 @@ func makeFromJSON(name string, _ []*types.Type, receiver *types.Type) (*Function
 				bad.JavaError())
 		}
 		v, err := receiver.FromJSON(decoded)
-		if bad, ok := errors.AsType[*cql.Error](err); ok && bad.Code == cql.CodeInvalid && !errors.Is(err, types.ErrDuration) {
+		if bad, ok := errors.AsType[*cql.Error](err); ok && bad.Code == cql.CodeInvalid && !types.KeepsItsText(err) {
 			return nil, jsonFailure("org.apache.cassandra.serializers.MarshalException: " + bad.Message)
 		}
 		return v, err

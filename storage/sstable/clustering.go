@@ -56,11 +56,8 @@ type Bound struct {
 type valueType struct{ fixed int }
 
 func valueTypeOf(t *types.Type) valueType {
-	if n, ok := t.FixedLen(); ok {
+	if n, ok := t.StoredLen(); ok {
 		return valueType{n}
-	}
-	if t.Kind == types.Custom && t.Class == marshal+"LexicalUUIDType" {
-		return valueType{16}
 	}
 	return valueType{-1}
 }

@@ -2,11 +2,9 @@ package sstable
 
 import (
 	"cmp"
-	"encoding/binary"
 	"fmt"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -44,35 +42,16 @@ func checkValues(t *schema.Table, key []byte, r *row.Row) error {
 		return fmt.Errorf("the partition 0x%x has an invalid value in the column %s: %s", key[:min(len(key), 64)], c.Name, err.Error())
 	}
 	for i, v := range r.Clustering {
-		if err := t.Clustering[i].Type.Validate(v); err != nil {
+		if err := t.Clustering[i].Type.ValidateStored(v); err != nil {
 			return invalid(t.Clustering[i], err)
 		}
 	}
 	for i := range r.Cells {
 		if c := t.ByID[r.Cells[i].Column]; c != nil {
-			if err := checkCell(c.Type, &r.Cells[i]); err != nil {
+			if err := c.Type.ValidateCell(r.Cells[i].Path, r.Cells[i].Value); err != nil {
 				return invalid(c, err)
 			}
 		}
-	}
-	return nil
-}
-
-// checkCell checks the path and the value of a cell whose column has the type t.
-func checkCell(t *types.Type, c *row.Cell) error {
-	switch {
-	case t.Kind == types.Counter: // the value is a list of shards, and not a number
-		return nil
-	case !t.IsMultiCell():
-		return t.Validate(c.Value)
-	case t.Kind == types.List:
-		return t.Elems[0].Validate(c.Value)
-	case t.Kind == types.Set:
-		return t.Elems[0].Validate(c.Path)
-	case t.Kind == types.Map:
-		return cmp.Or(t.Elems[0].Validate(c.Path), t.Elems[1].Validate(c.Value))
-	case len(c.Path) == 2 && int(binary.BigEndian.Uint16(c.Path)) < len(t.Elems):
-		return t.Elems[binary.BigEndian.Uint16(c.Path)].Validate(c.Value)
 	}
 	return nil
 }
