@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,10 +48,10 @@ func (e *Engine) ApplyDecided(ms []request.Mutation) (Commit, error) {
 	return e.writePinned(ms, e.hooks.Load().Delayed)
 }
 
-// Check returns an error if Apply would refuse the mutations regardless of the stored data. That happens if the mutations are too large,
-// or if a value is too long for the key of a view. Check reads no rows.
+// Check returns an error if Apply would refuse the mutations regardless of the stored data. That happens if a value is invalid, if the
+// mutations are too large, or if a value is too long for the key of a view. Check reads no rows.
 func (e *Engine) Check(ms []request.Mutation) error {
-	if err := e.checkSizes(ms); err != nil {
+	if err := cmp.Or(request.Invalid(ms), e.checkSizes(ms)); err != nil {
 		return err
 	}
 	return e.checkViewKeys(ms)
@@ -67,6 +68,15 @@ const (
 )
 
 func (e *Engine) write(ms []request.Mutation, kind writeKind) (Commit, error) {
+	if err := request.Invalid(ms); err != nil && kind == newWrite {
+		return Commit{}, err
+	}
+	// A decided write goes on without its invalid values, once their bytes are safe.
+	for i := range ms {
+		if err := e.root.SetMutationAside(&ms[i]); err != nil {
+			return Commit{}, err
+		}
+	}
 	commit, hasViews, err := e.apply(e.views.withLeftovers(ms, false), kind, viewCheck{refuse: true})
 	if hasViews {
 		return e.applyWithViews(ms, kind)

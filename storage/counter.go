@@ -23,6 +23,9 @@ func (e *Engine) ApplyCounter(ms []request.Mutation, clockMicros int64) (led []r
 	if !e.ready.Load() {
 		return nil, Commit{}, ErrNotReplayed
 	}
+	if err := request.Invalid(ms); err != nil {
+		return nil, Commit{}, err
+	}
 	unlock := e.lockAll(ms)
 	defer unlock()
 	l := leader{clock: clockMicros}

@@ -141,7 +141,7 @@ func Open(dir string, opts Options) (*Engine, error) {
 	}
 	e := &Engine{opts: opts, dir: dir, bg: background.New(opts.Log), wakeCleaner: make(chan struct{}, 1)}
 	e.root = &folder.Root{FS: opts.FS, Dir: dir, HostID: opts.HostID, Restored: opts.Restored, DiskSwapped: opts.DiskSwapped,
-		OlderStart: opts.OlderStart, Mode: opts.Compatibility, Background: e.bg}
+		OlderStart: opts.OlderStart, Mode: opts.Compatibility, Partitioner: opts.Partitioner, Background: e.bg}
 	e.throttle = writeThrottle{bg: e.bg, pacer: pacer{origin: time.Now()}, space: opts.MemtableSpace, wake: make(chan struct{}, 1)}
 	e.hooks.Store(&Hooks{})
 	e.columnIndex.Store(int64(e.opts.ColumnIndexSize))

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/table"
@@ -32,6 +33,7 @@ const (
 // so that the mutations of one partition stay in order. The workers read the mutations directly from the segment's buffer.
 type replay struct {
 	fs      vfs.FS
+	root    *folder.Root
 	logDir  string
 	changes *cdc.Log // nil without change data capture
 	notices *notice.Log
@@ -99,7 +101,7 @@ type replayItem struct {
 }
 
 func newReplay(e *Engine, s *schema.Snapshot) *replay {
-	r := &replay{fs: e.opts.FS, logDir: e.logDir, changes: e.changes, notices: e.notices, makeRoom: e.makeRoomInReplay, tables: map[schema.UUID]*replayTable{}}
+	r := &replay{fs: e.opts.FS, root: e.root, logDir: e.logDir, changes: e.changes, notices: e.notices, makeRoom: e.makeRoomInReplay, tables: map[schema.UUID]*replayTable{}}
 	r.strays = strays{e.root, func(id schema.UUID) bool { return e.isDropped(id, s) }, map[schema.UUID]*stray{}}
 	for id, st := range e.tables.All().All() {
 		kept := e.manifest.Entry(id)
@@ -181,12 +183,10 @@ func (r *replay) record(rec commitlog.Record) error {
 	if unsaved != nil {
 		return unsaved
 	}
-	if err == nil {
-		err = r.notices.Replay(rec, r.definition)
-	}
 	if err != nil {
 		return fmt.Errorf("segment %s, offset %d: %w: %w", rec.Segment, rec.Offset, err, ErrCorrupt)
 	}
+	r.notices.Replay(rec, r.definition)
 	if c := r.changes; c != nil && c.Lacks(rec.Sequence) {
 		if err := r.recapture(rec); err != nil {
 			return fmt.Errorf("change data capture: %w", err)
@@ -259,7 +259,7 @@ func (r *replay) work(batches <-chan *replayBatch) {
 				touched += touch(b.memory.bytes, items[i:min(i+touchItems, len(items))])
 			}
 			if err := r.apply(&items[i], b.memory.bytes, &sc); err != nil && r.failed.Load() == nil {
-				failed := fmt.Errorf("segment %s, offset %d: %w: %w", b.segment, items[i].start, err, ErrCorrupt)
+				failed := fmt.Errorf("segment %s, offset %d: %w", b.segment, items[i].start, err)
 				r.failed.Store(&failed)
 			}
 		}
@@ -312,12 +312,16 @@ func (b *buckets) sort(items []replayItem) []replayItem {
 	return b.sorted
 }
 
-// apply applies one mutation.
+// apply applies one mutation. If the table cannot take all of it, the mutation's bytes are set aside, so that the replay can go on.
 func (r *replay) apply(it *replayItem, segment []byte, sc *scratch) error {
 	t := r.list[it.table]
 	var err error
 	sc.mutation, err = request.DecodeMutation(segment[it.start:it.end:it.end], func(schema.UUID) *schema.Table { return t.table }, &sc.buffers.Row)
 	if err != nil {
+		record := append([]byte{1}, segment[it.start:it.end]...) // a record begins with its number of mutations
+		return r.root.SetRecordAside(t.table, record, err)
+	}
+	if err := r.root.SetMutationAside(&sc.mutation); err != nil {
 		return err
 	}
 	return t.store.Apply(&sc.mutation, it.seq, &sc.buffers)
@@ -325,15 +329,12 @@ func (r *replay) apply(it *replayItem, segment []byte, sc *scratch) error {
 
 // recapture adds a replayed record to the change data capture log again, because that log lost the record in the crash.
 func (r *replay) recapture(rec commitlog.Record) error {
-	ms, err := request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
+	ms := request.DecodeReadable(rec.Body, func(id schema.UUID) *schema.Table {
 		if t := r.definition(id); cdc.Captured(t) {
 			return t
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
 	body, err := cdc.Encode(ms)
 	if body == nil {
 		return err

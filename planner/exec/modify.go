@@ -284,7 +284,7 @@ func (st *writeState) newPartition(t *schema.Table, key []byte) *partition {
 	}
 	p := st.parts[n]
 	p.table = t
-	p.b.Reset(t, key, st.env.Partitioner.Token(key))
+	p.b.ResetValidating(t, key, st.env.Partitioner.Token(key))
 	return p
 }
 

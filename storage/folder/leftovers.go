@@ -25,6 +25,8 @@ const (
 	LeftCopied
 	// LeftSnapshot is the folder of a snapshot without a manifest.
 	LeftSnapshot
+	// LeftInvalid are the bytes of writes that the table could not take whole.
+	LeftInvalid
 )
 
 // olderImportDir is the subfolder of a table's folder into which versions up to 0.3.0 copied the files of an import. A crash left the
@@ -66,6 +68,8 @@ func (r *Root) Leftovers(folderOf func(schema.UUID) *Folder) (found []Leftover, 
 			switch sub := path.Join(dir, name); name {
 			case doubtfulDir, olderImportDir:
 				add(LeftAside, sub, list(sub))
+			case invalidDir:
+				add(LeftInvalid, sub, list(sub))
 			case UnusedDir:
 				for _, number := range list(sub) {
 					add(LeftAside, path.Join(sub, number), list(path.Join(sub, number)))

@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -31,14 +33,17 @@ type Root struct {
 	Restored    bool // an operator has put a snapshot of the whole node in place
 	DiskSwapped bool // a disk was mounted over a data directory, or taken off it
 	// OlderStart is the time of the last start, if that was the start of a version that left unused SSTables in place. Otherwise it is zero.
-	OlderStart time.Time
-	Mode       format.Mode
-	Background *background.Group
-	History    History            // nil without an undo window
-	Manifest   *manifest.Manifest // set by Open
-	version    *format.Folder     // set by Open
-	ended      time.Time          // last write of the manifest before Open
-	uses       uses
+	OlderStart  time.Time
+	Mode        format.Mode
+	Partitioner token.Partitioner
+	Background  *background.Group
+	History     History            // nil without an undo window
+	Manifest    *manifest.Manifest // set by Open
+	version     *format.Folder     // set by Open
+	ended       time.Time          // last write of the manifest before Open
+	uses        uses
+	// settingAside is held while a write is set aside, because two callers may have the same write.
+	settingAside longlock.Disk
 	// indexNumber is the highest generation number among the SSTables of all indexes. All indexes draw from this one counter, because a
 	// new index can take over the folder of a dropped index, and must not reuse its file names.
 	indexNumber struct {

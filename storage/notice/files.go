@@ -109,19 +109,19 @@ func (s savedQueue) queue() *queue {
 }
 
 // Replay makes the notices of a record of the commit log again, unless the files have them. The callback finds a table by its id.
-func (l *Log) Replay(rec commitlog.Record, table func(schema.UUID) *schema.Table) error {
+func (l *Log) Replay(rec commitlog.Record, table func(schema.UUID) *schema.Table) {
 	if !l.Active() || rec.Sequence <= l.covered {
-		return nil
+		return
 	}
 	hasTrailer := false
-	ms, err := request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
+	ms := request.DecodeReadable(rec.Body, func(id schema.UUID) *schema.Table {
 		if hasTrailer = id == Trailer.ID; l.Follows(id) {
 			return table(id)
 		}
 		return nil
 	})
 	var w Write
-	if err == nil && hasTrailer {
+	if hasTrailer {
 		w = decodeWrite(ms[len(ms)-1].Data)
 	}
 	l.Add(ms, &w)
@@ -130,7 +130,6 @@ func (l *Log) Replay(rec commitlog.Record, table func(schema.UUID) *schema.Table
 		_ = l.Save(0) // if the disk fails, the queue is given up when its memory is full
 	default:
 	}
-	return err
 }
 
 // Start ends the replay. The commit log has lost its records up to the sequence number "released", and ends at the number "last".

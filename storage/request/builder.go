@@ -26,6 +26,9 @@ type Builder struct {
 	row     row.Row
 	counter bool
 	stats   row.Stats // statistics of out
+	// validates says that the values are checked against their types. The field "fault" then describes the first invalid one.
+	validates bool
+	fault     *Fault
 }
 
 // Reset begins a new mutation for the partition with the given key and token, in the table t.
@@ -34,6 +37,7 @@ func (b *Builder) Reset(t *schema.Table, key []byte, tok token.Token) {
 	b.key = append(b.key[:0], key...)
 	b.out, b.scratch = b.out[:0], b.scratch[:0]
 	b.open, b.counter, b.stats = changeNone, false, row.NoStats
+	b.validates, b.fault = false, nil
 	b.clearRow()
 }
 
@@ -57,6 +61,8 @@ func (b *Builder) DeletePartition(d row.Deletion) {
 func (b *Builder) DeleteRange(s row.Slice, d row.Deletion) {
 	b.finish()
 	b.out = append(b.out, byte(changeRange))
+	b.validateClustering(s.Start.Values)
+	b.validateClustering(s.End.Values)
 	b.out = row.AppendSlice(b.out, s)
 	b.out = row.AppendDeletion(b.out, d)
 	b.stats.AddDeletion(d)
@@ -68,6 +74,7 @@ func (b *Builder) Static() { b.begin(changeStatic) }
 // Row opens the row that has the given clustering. In a table without clustering columns, the clustering is empty.
 func (b *Builder) Row(clustering [][]byte) {
 	b.begin(changeRow)
+	b.validateClustering(clustering)
 	b.out = row.AppendValues(b.out, clustering)
 }
 
@@ -115,6 +122,18 @@ func (b *Builder) DeleteComplex(id schema.ColumnID, d row.Deletion) {
 	b.row.Complex = append(b.row.Complex, row.ComplexDeletion{Column: id, Deletion: d})
 }
 
+// content adds the marker, the deletions and the cells of r to the open row.
+func (b *Builder) content(r *row.Row) {
+	b.Liveness(r.Liveness)
+	b.DeleteRow(r.Deletion)
+	for _, d := range r.Complex {
+		b.DeleteComplex(d.Column, d.Deletion)
+	}
+	for _, c := range r.Cells {
+		b.Cell(c)
+	}
+}
+
 // CounterDelta adds delta to a counter of the open row, with a timestamp in microseconds. This makes the mutation a
 // counter mutation.
 func (b *Builder) CounterDelta(id schema.ColumnID, delta, timestamp int64) {
@@ -131,6 +150,7 @@ func (b *Builder) finish() {
 	}
 	b.sortCells()
 	b.sortComplex()
+	b.validateCells()
 	b.out = row.AppendBody(b.out, &b.row)
 	b.stats.AddRow(&b.row)
 	binary.LittleEndian.PutUint32(b.out[b.start-4:], uint32(len(b.out)-b.start))
@@ -198,7 +218,7 @@ func (b *Builder) Key() []byte { return b.key }
 func (b *Builder) Borrow() Mutation {
 	b.finish()
 	return Mutation{Table: b.table, Key: slices.Clip(b.key), Token: b.tok, Data: slices.Clip(b.out),
-		Counter: b.counter, Stats: b.stats}
+		Counter: b.counter, Stats: b.stats, Fault: b.fault}
 }
 
 // Mutation ends the mutation and returns a copy that is independent of the builder. The copy's key and data share one allocation.
@@ -208,7 +228,7 @@ func (b *Builder) Mutation() Mutation {
 	buf := make([]byte, n+len(b.out))
 	copy(buf, b.key)
 	copy(buf[n:], b.out)
-	return Mutation{Table: b.table, Key: buf[:n:n], Token: b.tok, Data: buf[n:], Counter: b.counter, Stats: b.stats}
+	return Mutation{Table: b.table, Key: buf[:n:n], Token: b.tok, Data: buf[n:], Counter: b.counter, Stats: b.stats, Fault: b.fault}
 }
 
 // compareCells orders two cells of a row of t.

@@ -1,8 +1,10 @@
 package request
 
 import (
+	"cmp"
 	"encoding/binary"
 
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -92,13 +94,16 @@ func (c *Changes) Err() error {
 }
 
 // check decodes the whole mutation and sets its Stats. It returns an error if the data contain anything that a Builder could not have
-// written. It does not check the order of a column's elements, which depends on their type.
+// written. It does not check the order of a column's elements, which depends on their type. If an SSTable could not hold some value, check
+// takes that value out, and sets the Fault.
 func (m *Mutation) check(scratch *row.Row) error {
 	m.Stats = row.NoStats
+	var misfit *schema.Column
 	c := m.Changes()
 	for c.Next() {
 		if !c.Row && !c.Static {
 			m.Stats.AddDeletion(c.Deletion)
+			misfit = cmp.Or(misfit, misfitInSlice(m.Table, c.Slice))
 			continue
 		}
 		r := row.Reader{B: c.Encoded}
@@ -107,12 +112,16 @@ func (m *Mutation) check(scratch *row.Row) error {
 			if len(scratch.Clustering) != c.limit {
 				return row.ErrEncoding
 			}
+			misfit = cmp.Or(misfit, misfitInClustering(m.Table, scratch.Clustering))
 		}
 		r.Body(scratch)
 		if r.Bad || len(r.B) > 0 {
 			return row.ErrEncoding
 		}
 		m.Stats.AddRow(scratch)
+		for i := range scratch.Cells {
+			misfit = cmp.Or(misfit, misfitInCell(m.Table, &scratch.Cells[i]))
+		}
 		if m.Counter {
 			for i := range scratch.Cells {
 				if x := &scratch.Cells[i]; !x.IsTombstone() && len(x.Value) != 8 {
@@ -120,6 +129,9 @@ func (m *Mutation) check(scratch *row.Row) error {
 				}
 			}
 		}
+	}
+	if misfit != nil && c.Err() == nil {
+		*m = m.without(misfit)
 	}
 	return c.Err()
 }

@@ -56,15 +56,9 @@ func (w *Copier) Copy(p *row.Partition) error {
 
 // row adds the content of r to the open row of the builder.
 func (w *Copier) row(r *row.Row) {
-	b := &w.builder
-	b.Liveness(r.Liveness)
-	b.DeleteRow(r.Deletion)
-	for _, d := range r.Complex {
-		b.DeleteComplex(d.Column, d.Deletion)
-	}
+	w.builder.content(r)
 	w.size += 64
 	for _, c := range r.Cells {
-		b.Cell(c)
 		w.size += 16 + len(c.Path) + len(c.Value)
 	}
 }

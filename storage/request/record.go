@@ -75,8 +75,8 @@ func uvarintLen(v int) int { return (bits.Len64(uint64(v)|1) + 6) / 7 }
 const minMutation = 16 + 1 + 8 + 1 + 1 + 1
 
 // DecodeMutations decodes a record of mutations. The callback "lookup" finds a table by its id. A mutation of an unknown table gets a nil
-// Table and is not validated. All other mutations are validated completely, so later code can rely on them. The mutations' keys and data
-// share b's memory. The only possible error is row.ErrEncoding.
+// Table and is not validated. All other mutations are validated completely, so later code can rely on them. A value that no SSTable can hold
+// is taken out, as Fault describes. The mutations' keys and data share b's memory. The only possible error is row.ErrEncoding.
 func DecodeMutations(b []byte, lookup func(schema.UUID) *schema.Table) ([]Mutation, error) {
 	var ms []Mutation
 	scratch := checkedRows.Get().(*row.Row)
@@ -93,6 +93,20 @@ func DecodeMutations(b []byte, lookup func(schema.UUID) *schema.Table) ([]Mutati
 		return nil, err
 	}
 	return ms, nil
+}
+
+// DecodeReadable is like DecodeMutations, but leaves out what it cannot decode. It is for a record of the commit log whose unreadable
+// mutations the replay sets aside.
+func DecodeReadable(b []byte, lookup func(schema.UUID) *schema.Table) (ms []Mutation) {
+	scratch := checkedRows.Get().(*row.Row)
+	defer putChecked(scratch)
+	_ = SplitMutations(b, func(_, _ int, _ uint64, one []byte) error {
+		if m, err := DecodeMutation(one, lookup, scratch); err == nil {
+			ms = append(ms, m)
+		}
+		return nil
+	})
+	return ms
 }
 
 // checkedRows pools the rows into which mutations are decoded for validation.

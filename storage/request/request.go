@@ -34,6 +34,8 @@ type Mutation struct {
 	Late bool
 	// Stats describes Data.
 	Stats row.Stats
+	// Fault is nil unless the mutation was made from an invalid value.
+	Fault *Fault
 }
 
 // Clone returns deep copies of the given mutations. A function that keeps mutations after it has returned must use such copies.

@@ -68,4 +68,5 @@ var (
 	_           = declareOther(File{Name: "audit-*.log", Encryption: Once})
 	_           = declareOther(File{Name: "audit-*.jsonl", Encryption: Once})
 	_           = declareOther(File{Name: "queries-*.fql", Encryption: Once})
+	_           = declareOther(File{Name: "*.mutation", Encryption: Once})
 )

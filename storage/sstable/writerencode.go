@@ -2,6 +2,7 @@ package sstable
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -105,12 +106,15 @@ func (e *encoder) liveComplex(dst []byte) []byte {
 	return vint.Append(e.timestamp(dst, row.NoTimestamp), uint64(int64(int32(math.MaxUint32-e.minLocal))))
 }
 
+// ErrMisfit is returned by a Writer for a value that has not the fixed length of its type. The format cannot hold such a value.
+var ErrMisfit = errors.New("a value does not fit its type")
+
 // append appends a non-empty value in the encoding of its type.
 func (v valueType) append(dst, value []byte) ([]byte, error) {
 	if v.fixed < 0 {
 		dst = vint.Append(dst, uint64(len(value)))
 	} else if len(value) != v.fixed {
-		return dst, fmt.Errorf("a value of %d bytes in a column whose values must have %d", len(value), v.fixed)
+		return dst, fmt.Errorf("%w: it has %d bytes, where the values of its column have %d", ErrMisfit, len(value), v.fixed)
 	}
 	return append(dst, value...), nil
 }

@@ -31,7 +31,7 @@ func (w *Writer) Append(p *row.Partition) error {
 
 // refuse returns an error about a partition.
 func (w *Writer) refuse(p *row.Partition, format string, args ...any) error {
-	return fmt.Errorf("%s: partition %x: %s", w.desc, p.Key, fmt.Sprintf(format, args...))
+	return fmt.Errorf("%s: partition %x: %w", w.desc, p.Key, fmt.Errorf(format, args...))
 }
 
 // openPartition describes the partition that is being written.
@@ -93,7 +93,7 @@ func (w *Writer) begin(p *row.Partition) error {
 		}
 		var err error
 		if buf, _, err = w.enc.row(buf, w.enc.visible(static, p.Deletion), true, 0); err != nil {
-			return w.refuse(p, "static row: %v", err)
+			return w.refuse(p, "static row: %w", err)
 		}
 	}
 	w.data.buf = buf
@@ -165,7 +165,7 @@ func (w *Writer) appendItem(p *row.Partition, u *row.Unfiltered) error {
 		buf, prefix, err = w.enc.marker(buf, m, kind, at-part.previous)
 	}
 	if err != nil {
-		return w.refuse(p, "%v", err)
+		return w.refuse(p, "%w", err)
 	}
 	if w.data.buf = buf; len(buf) == length {
 		return nil

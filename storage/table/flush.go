@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/index/sai"
+	"github.com/helenusdb/helenus/storage/internal/memtable"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -203,6 +204,42 @@ func (ts *Set) writeMemories(st *Store, m *Memtable) ([]*File, error) {
 
 // writeMemory writes a memtable to an SSTable. It returns nil if nothing in it needs to be kept.
 func (ts *Set) writeMemory(st *Store, m *Memtable) (*File, error) {
+	f, err := ts.writeRows(st, m.Table)
+	if !errors.Is(err, sstable.ErrMisfit) {
+		return f, err
+	}
+	rest, err := ts.withoutMisfits(st, m.Table)
+	if err != nil {
+		return nil, err
+	}
+	return ts.writeRows(st, rest)
+}
+
+// withoutMisfits returns a copy of a memtable that lacks the values which no SSTable can hold. It sets the bytes of those values aside.
+func (ts *Set) withoutMisfits(st *Store, m *memtable.Table) (*memtable.Table, error) {
+	rest := memtable.NewFor(m.Layout().Table, m.Bytes())
+	copier := request.Copier{Table: m.Layout().Table, Write: func(copied request.Mutation) error {
+		if err := copied.DropMisfits(); err != nil {
+			return err
+		}
+		if st.OfIndex { // the flush of the index's table has kept the row
+			return rest.Apply(&copied)
+		}
+		return errors.Join(ts.root.SetMutationAside(&copied), rest.Apply(&copied))
+	}}
+	open := request.KeyBound{Open: true}
+	src := m.Source(request.KeyRange{Start: open, End: open})
+	defer src.Close()
+	for p := src.Next(); p != nil; p = src.Next() {
+		if err := copier.Copy(p); err != nil {
+			return nil, err
+		}
+	}
+	return rest, src.Err()
+}
+
+// writeRows makes one attempt for writeMemory.
+func (ts *Set) writeRows(st *Store, m *memtable.Table) (*File, error) {
 	t, stats := m.Layout().Table, m.Stats()
 	d, err := st.NextName(sstable.NeedsOf(stats))
 	if err != nil {

@@ -16,6 +16,7 @@ const (
 	LeftParcel   = "parcel"
 	LeftCopied   = "copied"
 	LeftSnapshot = "snapshot"
+	LeftInvalid  = "invalid"
 )
 
 // Leftover is a folder with files that a node neither uses nor deletes.
@@ -54,6 +55,9 @@ func (x *Leftover) finding(node string) operations.Finding {
 		f.Problem = fmt.Sprintf("Node %s has a snapshot without manifest.json, which may be incomplete: %s.", node, files)
 		f.Fix = "Unless you have put those files there, clear the snapshot on that node."
 		f.Command = fmt.Sprintf("nodetool clearsnapshot -t %s %s", shellword.Quote(path.Base(x.Dir)), x.Keyspace)
+	case LeftInvalid:
+		f.Problem = fmt.Sprintf("Node %s has set aside writes with invalid values: %s.", node, files)
+		f.Fix = "The table lacks those values. The node's log has the token of each write. Write the right values, and delete the folder."
 	default:
 		f.Problem = fmt.Sprintf("Node %s has set aside SSTables that it does not use: %s.", node, files)
 		f.Fix = "Delete the folder, because it can hold rows that were deleted since. If you have copied them in and want their rows, "

@@ -26,7 +26,7 @@ var (
 	component = regexp.MustCompile(`^(\.[^/]+/)?([a-z]{2}-[^-/]+-(?:big|bti))-[^/]+$`)
 	temporary = regexp.MustCompile(`\.(tmp|new|copy)$|\.helenus-rewrite$|^snapshot-.*\.pending$`)
 	// kept matches the files in a table's folder that wait for the operator.
-	kept = regexp.MustCompile(`^(\.[^/]+/)?((unused|doubtful|damaged|backups)/|dropped\.)`)
+	kept = regexp.MustCompile(`^(\.[^/]+/)?((unused|doubtful|damaged|invalid|backups)/|dropped\.)`)
 )
 
 // nodeFiles has patterns for the names of the files outside of the tables' folders, apart from those of package smallfile.
