@@ -73,6 +73,11 @@ func (x *callSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, er
 	if len(b.aggregates) > before {
 		return nil, cql.Invalidf("aggregate functions cannot be used as arguments of aggregate functions")
 	}
+	for i, arg := range args {
+		if t, ok := arg.(*termSelector); ok {
+			args[i] = argumentSelector{t, x.fn}
+		}
+	}
 	b.aggregates = append(b.aggregates, &Aggregate{Args: args, New: x.fn.New, User: x.fn.User})
 	return &aggregateSelector{before, x.fn.Return}, nil
 }
@@ -333,6 +338,20 @@ func (s *scope) tokenSelectable(args []selectable) (selectable, error) {
 	return &callSelectable{s: s, fn: fn, args: args}, nil
 }
 
+// argumentSelector is a term as the argument of a function. It may not be unset.
+type argumentSelector struct {
+	*termSelector
+	fn *function.Function
+}
+
+func (x argumentSelector) Eval(_ *Input, env *Env) ([]byte, error) {
+	v, unset, err := x.term.Eval(env)
+	if unset {
+		return nil, cql.Invalidf("Invalid unset value for argument in call to function %s", x.fn.Name)
+	}
+	return v, err
+}
+
 // callSelector calls a scalar function, whose arguments are the values of other selectors.
 type callSelector struct {
 	fn   *function.Function
@@ -346,12 +365,9 @@ func (x *callSelector) Eval(in *Input, env *Env) ([]byte, error) {
 	args := few[:0]
 	for _, a := range x.args {
 		if t, ok := a.(*termSelector); ok {
-			v, unset, err := t.term.Eval(env)
+			v, err := argumentSelector{t, x.fn}.Eval(in, env)
 			if err != nil {
 				return nil, err
-			}
-			if unset {
-				return nil, cql.Invalidf("Invalid unset value for argument in call to function %s", x.fn.Name)
 			}
 			args = append(args, v)
 			continue

@@ -45,7 +45,7 @@ func (c *boundCondition) values() ([][]byte, error) {
 		switch {
 		case err != nil:
 			return nil, err
-		case unset && (c.Op == request.OpContains || c.Op == request.OpContainsKey):
+		case unset && c.Type.IsMultiCell() && (c.Op == request.OpContains || c.Op == request.OpContainsKey):
 			return nil, nil
 		case unset:
 			return nil, errUnsetCondition
@@ -107,8 +107,10 @@ func (c *boundCondition) element(found *row.Row) ([]byte, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case unset:
+	case unset && isMap:
 		return nil, nil
+	case unset:
+		return nil, errUnsetCondition
 	case key == nil && isMap:
 		return nil, cql.Invalidf("Invalid null value for map element access")
 	case len(key) == 0 && !isMap:
