@@ -248,8 +248,8 @@ shapes:
 # ruff and mypy check the Python package, the benchmarks, the tutorial and the reader of encrypted files.
 pylint:
 	.cache/pylint/bin/python -c 'import mypy, cryptography, pytest' 2>/dev/null || { python3 -m venv .cache/pylint && .cache/pylint/bin/pip install -q ruff==0.17.5 mypy==2.4.1 pytest==9.2.0 numpy cryptography; }
-	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/applications integration/bench integration/bulk integration/encryption integration/tutorial packaging
-	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/applications integration/bench integration/bulk integration/encryption integration/tutorial packaging/python packaging/projects/python
+	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/applications integration/bench integration/bulk integration/encryption integration/tutorial integration/values packaging
+	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/applications integration/bench integration/bulk integration/encryption integration/tutorial integration/values packaging/python packaging/projects/python
 
 # The committed build of the console's page must equal its source, and pass the type checker and eslint.
 console-lint: $(PAGE)/node_modules
