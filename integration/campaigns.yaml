@@ -393,6 +393,23 @@ campaigns:
       address=$(integration/oracle/cassandra start | tail -1)
       $GO -C integration run ./pairs -cassandra "$address" -triples "$SEEDS" -seed "${TEST_SEED:-1}"
 
+  - name: branches
+    shows: How many of Cassandra's branches the recorded scripts reach, by package. The report marks the others in Cassandra's source.
+    needs: Java and Maven
+    takes: 10 minutes
+    schedule: weekly
+    run: $GO -C integration run ./branches
+
+  - name: values
+    shows: Empty, null, short and long values of each type are refused, or survive flushes and kills, and the drivers for Go, Python and Java read them.
+    needs: Python 3, Java and Maven
+    takes: 10 minutes
+    schedule: nightly
+    seeds: 14
+    make: build
+    tests: [integration/values TestValues TestValuesWithDrivers]
+    flags: -tags=outside -timeout=2h
+
   - name: cqlsh
     shows: helenus cqlsh prints what the real cqlsh prints, against Helenus and Cassandra. The run records that output anew.
     needs: Python 3, Java and Maven
