@@ -34,6 +34,8 @@ func (t *Type) IsValueCompatibleWith(prev *Type) bool {
 	case UDT:
 		return prev.Kind == UDT && t.Keyspace == prev.Keyspace && t.Frozen == prev.Frozen &&
 			fieldsCompatible(t.Elems, prev.Elems, (*Type).IsCompatibleWith)
+	case Vector:
+		return t.IsCompatibleWith(prev)
 	}
 	return false
 }
@@ -50,6 +52,11 @@ func (t *Type) IsCompatibleWith(prev *Type) bool {
 		return t.Equal(prev) || t.collectionCompatible(prev, (*Type).IsCompatibleWith)
 	case Tuple, UDT:
 		return (prev.Kind == Tuple || prev.Kind == UDT) && fieldsCompatible(t.Elems, prev.Elems, (*Type).IsCompatibleWith)
+	case Vector:
+		// Deviation: Cassandra wants equal types. But ALTER TYPE changes a vector of user types, whose stored values must still fit it.
+		if prev.Kind == Vector && t.Dim == prev.Dim && prev.FirstUserType() != nil {
+			return t.Elems[0].IsCompatibleWith(prev.Elems[0])
+		}
 	}
 	return t.Equal(prev)
 }
