@@ -22,6 +22,8 @@ func TestImportMatchesFields(t *testing.T) {
 		tables := []struct{ name, definition, value string }{
 			{"plain", "k int PRIMARY KEY, v address", site},
 			{"nested", "k int PRIMARY KEY, v map<int, frozen<list<frozen<address>>>>", "{1: [" + site + "]}"},
+			{"vectors", "k int PRIMARY KEY, v vector<frozen<address>, 1>", "[" + site + "]"},
+			{"listed", "k int PRIMARY KEY, v list<vector<frozen<address>, 1>>", "[[" + site + "]]"},
 			{"ordered", "k int, v frozen<address>, PRIMARY KEY (k, v)", site},
 			{"keyed", "v frozen<address> PRIMARY KEY, k int", site},
 		}
@@ -74,9 +76,17 @@ func TestImportMatchesFields(t *testing.T) {
 		}
 		expect("swapped", "plain", "refresh swapped plain", refused)
 
-		s.Run(c, "ALTER TYPE shop.address RENAME city TO town")
-		imports("shop", `"street": "Main", "town": "Oslo"`)
-		s.Run(c, "ALTER TYPE shop.address RENAME street TO city")
-		imports("shop", refused)
+		// A table takes its own snapshot after any renaming. Files from elsewhere may not have an old name at another position.
+		elsewhere := filepath.Join(dir, "elsewhere")
+		check(t, os.CopyFS(elsewhere, os.DirFS(glob("shop", "plain", "snapshots/saved")[0])))
+		for _, step := range []struct{ renaming, own, copied string }{
+			{"city TO town", `"street": "Main", "town": "Oslo"`, `"street": "Main", "town": "Oslo"`},
+			{"street TO city", `"city": "Main", "town": "Oslo"`, refused},
+		} {
+			s.Run(c, "ALTER TYPE shop.address RENAME "+step.renaming)
+			imports("shop", step.own)
+			s.Run(c, "TRUNCATE shop.plain")
+			expect("shop", "plain", "import -p shop plain "+elsewhere, step.copied)
+		}
 	})
 }

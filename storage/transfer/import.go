@@ -36,7 +36,7 @@ type ImportOptions struct {
 	Again bool
 	// RefuseHidden refuses SSTables from before a column was dropped and added again (see ErrHidden).
 	RefuseHidden bool
-	// SameTable says that the table's definition came with the SSTables. The fields of their user types then go by position, because they
+	// SameTable says that this table has written the SSTables. The fields of their user types then go by position, because they
 	// may have been renamed in any way.
 	SameTable bool
 }
@@ -70,6 +70,9 @@ func (tr *Service) importFolder(ctx context.Context, st *table.Store, dir string
 	}
 	if disks.IsFolder(fsys, st.Dir, dir) {
 		return 0, fmt.Errorf("%s is the table's own folder: use nodetool refresh to import files from there", dir)
+	}
+	if above := path.Dir(path.Clean(dir)); path.Base(above) == folder.SnapshotsDir && disks.IsFolder(fsys, st.Dir, path.Dir(above)) {
+		o.SameTable = true
 	}
 	found, err := folder.FindSSTables(fsys, dir)
 	if err == nil && o.Again {
