@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -141,7 +142,13 @@ func (m *Masks) Apply(c *schema.Column, v []byte, env *Env) ([]byte, error) {
 	if x.err != nil {
 		return nil, x.err
 	}
-	return env.call(x.fn, append([][]byte{v}, x.args...))
+	masked, err := env.call(x.fn, append([][]byte{v}, x.args...))
+	// Deviation: Cassandra passes on the message of the function's exception, which can quote the clear value.
+	if failure, ok := errors.AsType[*cql.Error](err); ok && failure.Code == cql.CodeFunctionFailure {
+		message := "The function " + x.fn.Name + ", which masks the column " + c.Name + ", has failed. Its error is not shown, because it may quote the value"
+		return nil, &cql.Error{Code: failure.Code, Message: message, Detail: failure.Detail}
+	}
+	return masked, err
 }
 
 // maskSelector returns the value of a masked column as the client may see it. The value is masked unless the client has the UNMASK

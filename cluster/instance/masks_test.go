@@ -158,6 +158,22 @@ func TestMasksWithoutAuthorizer(t *testing.T) {
 	})
 }
 
+// TestFailingMaskShowsNoValue has a masking function whose exception quotes its argument.
+func TestFailingMaskShowsNoValue(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 1, withLogins+withMasks)
+		root := s.Login("cassandra")
+		s.Run(root, createAlice, createKeyspace,
+			`CREATE FUNCTION ks.cut (v text) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return "" + Integer.parseInt(v) % 100;'`,
+			"CREATE TABLE ks.t (k int PRIMARY KEY, v text MASKED WITH ks.cut())", "INSERT INTO ks.t (k, v) VALUES (1, 'secret')")
+		for _, text := range []string{"SELECT v FROM ks.t", "SELECT JSON * FROM ks.t", "INSERT INTO ks.t (k) VALUES (1) IF NOT EXISTS"} {
+			s.refused(s.Login("alice"), text, cql.CodeFunctionFailure, "Its error is not shown")
+		}
+		s.refused(root, "SELECT ks.cut(v) FROM ks.t", cql.CodeFunctionFailure, "secret")
+	})
+}
+
 func TestMasksWithoutLogins(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {
