@@ -102,7 +102,6 @@ const pageRows = 5000
 
 // This method fetches all pages of the statement, counts their rows and returns the last answer.
 func (w *worker) pages(s *stream) reply {
-	const morePages, noMetadata = 0x02, 0x04
 	e := wire.Execute{ID: w.l.read, QueryParams: wire.QueryParams{Consistency: w.l.o.Consistency, Flags: wire.FlagSkipMetadata, PageSize: pageRows}}
 	for {
 		w.body = e.Append(w.body[:0], cql.V4)
@@ -110,15 +109,12 @@ func (w *worker) pages(s *stream) reply {
 		if r.op != wire.OpResult {
 			return r
 		}
-		d := wire.NewReader(r.body)
-		kind, has, _ := d.Int(), d.Int(), d.Int()
-		if e.PagingState = nil; has&morePages != 0 {
-			e.PagingState = d.Bytes()
-		}
-		w.l.rows.Add(int64(d.Int()))
-		if kind != int32(wire.KindRows) || has&noMetadata == 0 || d.Err() != nil {
+		page, err := wire.DecodeResult(r.body, cql.V4)
+		if err != nil || page.Kind != wire.KindRows {
 			return reply{err: errUnexpected}
 		}
+		w.l.rows.Add(int64(page.RowCount))
+		e.PagingState = page.PagingState
 		if e.PagingState == nil {
 			return r
 		}
