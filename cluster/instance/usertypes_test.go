@@ -51,7 +51,11 @@ func TestImportMatchesFields(t *testing.T) {
 			t.Helper()
 			for _, x := range tables {
 				s.Run(c, "TRUNCATE "+keyspace+"."+x.name)
-				expect(keyspace, x.name, fmt.Sprintf("import -p %s %s %s", keyspace, x.name, glob("shop", x.name, "snapshots/saved")[0]), want)
+				outcome := want
+				if keyspace == "grown" && x.name == "keyed" { // a further field would change the bytes of the key, and so its token
+					outcome = "their rows could not be found"
+				}
+				expect(keyspace, x.name, fmt.Sprintf("import -p %s %s %s", keyspace, x.name, glob("shop", x.name, "snapshots/saved")[0]), outcome)
 			}
 		}
 		create("shop", "street text, city text")

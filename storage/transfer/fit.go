@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -17,8 +18,16 @@ func checkFit(r *sstable.Reader, t *schema.Table, sameTable bool) error {
 		return err
 	}
 	stored := slices.Concat(own.PartitionKey, own.Clustering, own.Static, own.Regular)
-	if err := r.Fits(withTypesOf(t, stored)); err != nil || sameTable {
+	if err := r.Fits(withTypesOf(t, stored)); err != nil {
 		return err
+	}
+	for i, c := range t.PartitionKey {
+		if err := CheckKeyType(c.Type, own.PartitionKey[i].Type); err != nil {
+			return fmt.Errorf("in column %s, %w", c.Name, err)
+		}
+	}
+	if sameTable {
+		return nil
 	}
 	for _, s := range stored {
 		c := t.ByName[s.Name]
@@ -35,6 +44,24 @@ func checkFit(r *sstable.Reader, t *schema.Table, sameTable bool) error {
 		}
 		if err := c.Type.CheckStoredFields(s.Type); err != nil {
 			return fmt.Errorf("in column %s, %w. Give the type the fields of the values, in their order", c.Name, err)
+		}
+	}
+	return nil
+}
+
+// CheckKeyType returns an error if a column of a partition key has a type that reads the stored values, but writes equal values with other
+// bytes. A token is computed from the bytes, so no statement would find the stored rows by their keys.
+func CheckKeyType(t, stored *types.Type) error {
+	switch {
+	case t.Kind == types.Blob:
+		return nil
+	case len(t.Elems) > len(stored.Elems), t.Kind == types.Varint && stored.Kind != types.Varint:
+		return fmt.Errorf("the type %s has more fields or another encoding than the stored partition keys, so their rows could not be found. "+
+			"Give the key the type that the rows were written with", t)
+	}
+	for i, e := range t.Elems {
+		if err := CheckKeyType(e, stored.Elems[i]); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/transfer"
 )
 
 // target maps the columns of the SSTables to the columns of the cluster's table. Names are quoted.
@@ -82,7 +83,12 @@ func (t *target) checkUserTypes(s *session) error {
 		if prepared.Result == nil || len(prepared.Result.Columns) != 1 {
 			return fmt.Errorf("the cluster does not describe column %s of %s", name, t.name)
 		}
-		if err := checkValues(prepared.Result.Columns[0].Type, c.Type); err != nil {
+		to := prepared.Result.Columns[0].Type
+		err = checkValues(to, c.Type)
+		if err == nil && c.Kind == schema.PartitionKey {
+			err = transfer.CheckKeyType(to, c.Type)
+		}
+		if err != nil {
 			return fmt.Errorf("column %s of %s does not fit the SSTables: %w", name, t.name, err)
 		}
 	}
