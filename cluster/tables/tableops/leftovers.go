@@ -22,6 +22,7 @@ const mostLeftovers = 100
 // leftoverKinds has the names under which nodes exchange the kinds of unused files.
 var leftoverKinds = map[folder.LeftoverKind]string{
 	folder.LeftAside: checkup.LeftAside, folder.LeftParcel: checkup.LeftParcel, folder.LeftCopied: checkup.LeftCopied, folder.LeftSnapshot: checkup.LeftSnapshot,
+	folder.LeftInvalid: checkup.LeftInvalid,
 }
 
 // AddFacts implements report.Checked. It lists the files that the node does not use, and describes the undo window.
