@@ -68,7 +68,8 @@ func (c *composite) fromString(s string) ([]byte, error) {
 		case c.aliases != nil:
 			var name string
 			name, part, _ = strings.Cut(part, "@")
-			if out, of = c.appendType(out, name); of == nil {
+			out, of = c.appendType(out, name)
+			if of == nil {
 				return nil, cql.Invalidf("cannot parse '%s' as a dynamic composite: '%s' is neither an alias nor a type", s, name)
 			}
 		case bound || i == len(c.components):
