@@ -19,7 +19,7 @@ func TestValuesWithDrivers(t *testing.T) {
 	must(t, err)
 	readers := map[string]reader{
 		"Go":     readWithGo,
-		"Python": readWith(install.PythonInterpreter(), "reader.py"),
+		"Python": readWith(install.PythonInterpreter(), "decode.py"),
 		"Java":   readWith("java", "-XX:TieredStopAtLevel=1", "-cp", classPath, "Reader.java"),
 	}
 	for seed := range harness.Seeds(t, 7) {

@@ -1,6 +1,7 @@
-"""reader.py HOST QUERY...: prints an empty line for each query whose rows the driver can decode, and otherwise the error."""
+"""decode.py HOST QUERY...: prints an empty line for each query whose rows the driver can decode, and otherwise the error."""
 import sys
 
+from cassandra import DriverException
 from cassandra.cluster import Cluster
 
 
@@ -9,7 +10,7 @@ def read(host: str, query: str) -> str:
     with Cluster([host], protocol_version=5, schema_metadata_enabled=False, token_metadata_enabled=False) as cluster:
         try:
             list(cluster.connect().execute(query))
-        except Exception as error:
+        except DriverException as error:
             return repr(error)
     return ""
 
