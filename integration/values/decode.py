@@ -1,7 +1,6 @@
 """decode.py HOST QUERY...: prints an empty line for each query whose rows the driver can decode, and otherwise the error."""
 import sys
 
-from cassandra import DriverException
 from cassandra.cluster import Cluster
 
 
@@ -10,7 +9,7 @@ def read(host: str, query: str) -> str:
     with Cluster([host], protocol_version=5, schema_metadata_enabled=False, token_metadata_enabled=False) as cluster:
         try:
             list(cluster.connect().execute(query))
-        except DriverException as error:
+        except Exception as error:  # noqa: BLE001, because the driver passes on whatever its decoders raise
             return repr(error)
     return ""
 
