@@ -233,6 +233,8 @@ else
 	GOBIN=$(LINTERS) $(GO) install github.com/rhysd/actionlint/cmd/actionlint@v$(ACTIONLINT)
 endif
 
+# Each checkout needs its own cache. A cached finding has the path of the checkout that made it, which no exclusion would match in another.
+golangci: export GOLANGCI_LINT_CACHE = $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/helenus-lint$(CURDIR)
 golangci: linters
 	$(LINTERS)/golangci-lint run --allow-parallel-runners
 	cd integration && $(LINTERS)/golangci-lint run --allow-parallel-runners -c ../.golangci.yml
