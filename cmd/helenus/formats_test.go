@@ -40,6 +40,7 @@ CREATE TABLE f.accounts (k int PRIMARY KEY, n int) WITH transactional_mode = 'fu
 CREATE TABLE f.points (k int, c int, x double, t text, PRIMARY KEY (k, c)) WITH compression = {'class': 'ColumnCompressor'}
 CREATE TABLE f.bills (k int, a int, b int, PRIMARY KEY (k, a, b))
 CREATE MATERIALIZED VIEW f.recent AS SELECT * FROM f.bills WHERE k IS NOT NULL AND (a, b) >= (2, 10) PRIMARY KEY (a, b, k)
+CREATE TABLE f.thrift (k int, c 'CompositeType(Int32Type,UTF8Type)', PRIMARY KEY (k, c))
 COMMENT ON COLUMN f.guarded.v IS 'a secret'
 CREATE INDEX ON f.people (town)
 CREATE INDEX ON f.people (born) USING 'sai'
@@ -52,6 +53,7 @@ EACH INSERT INTO f.dense (k, a, b, v) VALUES (%[2]d, %[1]d, 0, 'whole')
 EACH INSERT INTO f.static (k, v) VALUES (%[1]d, 'v%[2]d')
 EACH INSERT INTO f.points (k, c, x, t) VALUES (%[2]d, %[1]d, %[1]d.25, 'point %[2]d')
 EACH INSERT INTO f.bills (k, a, b) VALUES (1, %[2]d, %[1]d)
+EACH INSERT INTO f.thrift (k, c) VALUES (%[2]d, '-%[1]d:text')
 EACH UPDATE f.counts SET n = n + %[1]d WHERE k = %[2]d
 EACH INSERT INTO f.people (id, town, born) VALUES (%[1]d, 't%[2]d', 19%02[1]d)
 EACH INSERT INTO f.late (k, v) VALUES (%[1]d, %[2]d) USING TTL 630720000
@@ -91,6 +93,7 @@ var laterReads = map[string]format.Version{
 	"SELECT c FROM f.kinds ORDER BY v ANN OF [1, 1] LIMIT 100": format.V5, "SELECT * FROM g.moved": format.V6, "SELECT * FROM f.late": format.V7,
 	"SELECT * FROM f.accounts": format.V8, "SELECT * FROM f.accounts WHERE k IN (1, 39, 100, 101, 102, 103)": format.V8,
 	"DESCRIBE CHANGEFEEDS": format.V10, "SELECT * FROM f.points": format.V13, "SELECT * FROM f.recent": format.V14,
+	"SELECT * FROM f.thrift": format.V15,
 }
 
 func readsOf(v format.Version) []string {

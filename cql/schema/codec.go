@@ -21,6 +21,9 @@ import (
 // When you add a kind of schema object, return its format version here. A data folder is then upgraded to that version when the object is
 // first used. A cluster refuses the change while any of its nodes runs a release that does not know this format version.
 func FormatOf(c Change) byte {
+	if slices.ContainsFunc(typesOf(c), (*types.Type).HasOwnOrder) {
+		return ownOrderFormat
+	}
 	switch c := c.(type) {
 	case *PutFunction, *RemoveFunction:
 		return 3
@@ -56,8 +59,14 @@ func formatOfTables(tables ...*Table) byte {
 	return 1
 }
 
+// ownOrderFormat is the first format version that has types with OwnOrder. Their kind is stored as ownOrderKind.
+const (
+	ownOrderFormat = 15
+	ownOrderKind   = 0x80 | types.Custom
+)
+
 // newestFormat is the greatest result of FormatOf.
-const newestFormat = tupleFormat
+const newestFormat = ownOrderFormat
 
 const (
 	opPutKeyspace = iota + 1
@@ -199,6 +208,9 @@ func appendStringMap(dst []byte, m map[string]string) []byte {
 }
 
 func appendType(dst []byte, t *types.Type) []byte {
+	if t.OwnOrder {
+		return appendString(append(dst, byte(ownOrderKind)), t.Class)
+	}
 	dst = types.AppendBool(append(dst, byte(t.Kind)), t.Frozen)
 	switch t.Kind {
 	case types.Custom:
@@ -358,6 +370,9 @@ func (d *decoder) stringMap() map[string]string {
 // typ decodes a type. It returns a type even after an error, so callers need not check for nil.
 func (d *decoder) typ(depth int) *types.Type {
 	t := &types.Type{Kind: types.Kind(d.Byte())}
+	if t.Kind == ownOrderKind {
+		return d.ownOrderType()
+	}
 	t.Frozen = d.bool()
 	if d.deep = d.deep || depth > d.maxDepth; t.Kind == types.Invalid || t.Kind > types.Empty || d.deep {
 		d.Fail()
@@ -388,6 +403,17 @@ func (d *decoder) typ(depth int) *types.Type {
 	}
 	if n := nativeType(t.Kind); n != nil && !t.Frozen {
 		return n
+	}
+	return t
+}
+
+// ownOrderType decodes the class of a type with OwnOrder.
+func (d *decoder) ownOrderType() *types.Type {
+	class := d.string()
+	t, err := types.ParseJavaName(class)
+	if err != nil || !t.OwnOrder || t.Class != class {
+		d.Fail()
+		return types.TBlob
 	}
 	return t
 }

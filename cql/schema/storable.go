@@ -53,10 +53,21 @@ func typesOf(c Change) (all []*types.Type) {
 		all = append(all, c.Type)
 	case *PutFunction:
 		all = c.Function.allTypes()
+	case *RemoveFunction:
+		all = c.Args
+	case *PutTables:
+		for _, t := range c.Tables {
+			all = append(all, typesOf(&PutTable{t})...)
+		}
 	case *PutTable:
 		for _, column := range c.Table.AllColumns() {
 			if all = append(all, column.Type); column.Mask != nil {
 				all = append(all, column.Mask.Types...)
+			}
+		}
+		for _, dropped := range []map[string]DroppedColumn{c.Table.Dropped, c.Table.Readded} {
+			for _, name := range sortedKeys(dropped) {
+				all = append(all, dropped[name].Column.Type)
 			}
 		}
 	}

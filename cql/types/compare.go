@@ -53,6 +53,8 @@ func (t *Type) Compare(a, b []byte) int {
 		return compareFields(t.Elems, a, b)
 	case Vector:
 		return t.compareVectors(a, b)
+	case Custom:
+		return t.compareCustom(a, b)
 	}
 	return bytes.Compare(a, b)
 }

@@ -15,10 +15,18 @@ const lexicalUUID = marshalPackage + "LexicalUUIDType"
 // bytes, and one byte that is 0 unless the value is the bound of a range. In a dynamic composite, each component begins with its type.
 // Source: org.apache.cassandra.db.marshal.AbstractCompositeType.
 type composite struct {
-	// components holds the types of a CompositeType.
-	components []*Type
-	// aliases holds the types that a DynamicCompositeType names by one letter. It is nil for a CompositeType.
-	aliases map[byte]*Type
+	// components holds the components of a CompositeType.
+	components []*component
+	// aliases holds the components that a DynamicCompositeType names by one letter. It is nil for a CompositeType.
+	aliases map[byte]*component
+}
+
+// component is the type of one value in a composite.
+type component struct {
+	*Type
+	// class is the name of the type's class, without package and parameters.
+	class    string
+	reversed bool
 }
 
 // aliasBit marks the two bytes that give the type of a dynamic component as an alias. Without it, they are the length of a class name.
@@ -26,26 +34,14 @@ const aliasBit = 0x8000
 
 // composite returns the description of t if it is a composite type, and otherwise nil.
 func (t *Type) composite() *composite {
-	if list, ok := strings.CutPrefix(t.Class, marshalPackage+"CompositeType("); ok {
-		tuple, err := ParseJavaName(marshalPackage + "TupleType(" + list)
-		if err != nil {
-			return nil
-		}
-		return &composite{components: tuple.Elems}
+	if t.OwnOrder || !t.isThrift() {
+		return t.parts
 	}
-	list, ok := strings.CutPrefix(t.Class, marshalPackage+"DynamicCompositeType")
-	if !ok {
+	parsed, err := ParseJavaName(t.Class)
+	if err != nil {
 		return nil
 	}
-	c := &composite{aliases: map[byte]*Type{}}
-	for p := (&nameParser{s: list}); p.take('(') || p.take(','); {
-		alias := p.word("")
-		if len(alias) != 1 || !p.take('=') || !p.take('>') {
-			break
-		}
-		c.aliases[alias[0]], _ = p.javaType(0) // the class was parsed when the type was made
-	}
-	return c
+	return parsed.parts
 }
 
 // fromString parses values that are separated by colons, such as abc:123. In a dynamic composite, each has its type in front, as in
@@ -60,7 +56,7 @@ func (c *composite) fromString(s string) ([]byte, error) {
 		}
 		part := rest[:end]
 		rest, more = strings.CutPrefix(rest[end:], ":")
-		var of *Type
+		var of *component
 		switch bound := part == "!" || part == "_"; {
 		case bound && i > 0:
 			out[len(out)-1] = map[string]byte{"!": 1, "_": 0xff}[part]
@@ -90,7 +86,7 @@ func (c *composite) fromString(s string) ([]byte, error) {
 }
 
 // appendType appends the type of a dynamic component, given an alias or a class name. It returns a nil type for any other name.
-func (c *composite) appendType(dst []byte, name string) ([]byte, *Type) {
+func (c *composite) appendType(dst []byte, name string) ([]byte, *component) {
 	if len(name) == 1 {
 		return binary.BigEndian.AppendUint16(dst, aliasBit|uint16(name[0])), c.aliases[name[0]]
 	}
@@ -102,16 +98,20 @@ func (c *composite) appendType(dst []byte, name string) ([]byte, *Type) {
 
 // componentClass returns the type that a value names for one of its components, or nil. A value may not name a composite, because it could
 // then nest types as deeply as it is long.
-func componentClass(name string) *Type {
+func componentClass(name string) *component {
 	if strings.Contains(name, "CompositeType") {
 		return nil
 	}
-	t, _ := ParseJavaName(name) // the result is nil for an unknown class
-	return t
+	p := &nameParser{s: name}
+	c, err := p.javaComponent(0)
+	if p.skip(); err != nil || p.i < len(name) {
+		return nil
+	}
+	return c
 }
 
 // cutType returns the type of component i, which is at the front of v, and the bytes after that type. The type is nil if there is none.
-func (c *composite) cutType(v []byte, i int) (*Type, []byte) {
+func (c *composite) cutType(v []byte, i int) (*component, []byte) {
 	switch {
 	case c.aliases == nil && i < len(c.components):
 		return c.components[i], v

@@ -173,7 +173,7 @@ func (p *nameParser) javaType(depth int) (*Type, error) {
 	if depth > maxJavaDepth {
 		return nil, p.javaSyntax("types are nested too deeply")
 	}
-	class := strings.TrimPrefix(p.word(".-+&"), marshalPackage)
+	class := p.javaClass()
 	if t := classTypes[class]; t != nil {
 		return t, nil
 	}
@@ -300,45 +300,4 @@ func (p *nameParser) javaUserType(depth int) (*Type, error) {
 		t.Fields, t.Elems = append(t.Fields, string(field)), append(t.Elems, elem)
 	}
 	return t, nil
-}
-
-// javaOpaque parses a class without a CQL name. Its parameters are kept as text with full class names.
-func (p *nameParser) javaOpaque(class string, depth int) (*Type, error) {
-	name := marshalPackage + class
-	if !opaqueClasses[class] || !p.take('(') {
-		return &Type{Kind: Custom, Class: name}, nil
-	}
-	// Limit the nesting, because each level copies the text of all the levels inside it.
-	if p.opaque++; p.opaque > maxTypeDepth {
-		return nil, p.javaSyntax("types are nested too deeply")
-	}
-	defer func() { p.opaque-- }()
-	var b strings.Builder
-	b.WriteString(name)
-	b.WriteByte('(')
-	for first := true; !p.take(')'); first = false {
-		if !first && !p.take(',') {
-			return nil, p.javaSyntax("expecting ',' or ')'")
-		}
-		if !first {
-			b.WriteByte(',')
-		}
-		// A parameter may have a name. A dynamic composite type writes such a parameter as a=>LongType. A collection writes it as
-		// name:type, with the name in hexadecimal.
-		mark := p.i
-		if alias := p.word(""); p.take(':') {
-			b.WriteString(alias + ":")
-		} else if p.take('=') && p.take('>') {
-			b.WriteString(alias + "=>")
-		} else {
-			p.i = mark
-		}
-		elem, err := p.javaType(depth + 1)
-		if err != nil {
-			return nil, err
-		}
-		elem.printJava(&b, false)
-	}
-	b.WriteByte(')')
-	return &Type{Kind: Custom, Class: b.String()}, nil
 }

@@ -16,7 +16,7 @@ type Kind uint8
 // The kinds. Varchar is Text: Cassandra has one type with both names and prints it as text.
 const (
 	Invalid Kind = iota
-	Custom       // a Cassandra class without a CQL name, treated as an opaque blob
+	Custom       // a Cassandra class without a CQL name
 	Ascii
 	Bigint
 	Blob
@@ -62,6 +62,11 @@ type Type struct {
 	Fields         []string
 	// Class is the Java class of a Custom type.
 	Class string
+	// OwnOrder says that a LexicalUUIDType, CompositeType or DynamicCompositeType sorts as in Cassandra. It is false in a schema that was
+	// stored before format 15, whose rows are sorted by the bytes of such values. Equal ignores it.
+	OwnOrder bool
+	// parts describes a composite with OwnOrder.
+	parts *composite
 }
 
 // The native types, each as a shared Type.

@@ -138,6 +138,9 @@ func (v *Projection) Covers(slices []row.Slice) bool {
 
 // This method returns two positions that enclose all rows and markers of the SSTable. If these positions are unknown, ok is false.
 func (v *Projection) covered() (low, high row.Cut, ok bool) {
+	if v.thriftClustering {
+		return row.Cut{}, row.Cut{}, false
+	}
 	st := &v.r.stats.Stats
 	if c := st.Covered; c != nil {
 		low, high = row.Cut{Values: v.known(c.Start.Values)}, row.Cut{Values: v.known(c.End.Values), After: true}

@@ -22,6 +22,9 @@ type Projection struct {
 	// partitions (partition.plainHead).
 	plain, plainHeads bool
 	shortHeads        bool // see shortLiveHead
+	// thriftClustering says that a clustering column has a class from the days of Thrift. The bounds in the statistics may then be those of
+	// another order, and appendPath cannot spell the paths of Rows.db. So neither is used.
+	thriftClustering bool
 	// clusteringBytes is the encoded size of a clustering without null or empty values, or 0 if that size varies.
 	clusteringBytes int
 	// chance is the table option crc_check_chance: the probability that a lookup or a Scan verifies the checksum of a
@@ -70,7 +73,7 @@ func (r *Reader) Project(t *schema.Table) (*Projection, error) {
 // match builds a Projection by matching the columns in the SSTable's header with the columns of t. It sets only the fields that follow
 // from these columns.
 func (r *Reader) match(t *schema.Table) (*Projection, error) {
-	v := &Projection{r: r, clusteringOrder: clusteringOrder{table: t}}
+	v := &Projection{r: r, clusteringOrder: clusteringOrder{table: t}, thriftClustering: hasThriftClass(t.Clustering)}
 	if len(v.table.Clustering) != len(r.stats.Header.ClusteringTypes) {
 		return nil, fmt.Errorf("%s has %d clustering columns, the table %s.%s has %d", r.desc,
 			len(r.stats.Header.ClusteringTypes), v.table.Keyspace, v.table.Name, len(v.table.Clustering))

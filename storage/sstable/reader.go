@@ -181,6 +181,9 @@ func (r *Reader) open(t *schema.Table) error {
 	if r.table, err = r.stats.Header.ownTable(); err != nil {
 		return corrupt(name, 0, "%v", err)
 	}
+	if err = r.sortAs(t); err != nil {
+		return corrupt(name, 0, "%v", err)
+	}
 	if err = r.openChecked(); err != nil {
 		return err
 	}

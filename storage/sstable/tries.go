@@ -128,7 +128,7 @@ func (x *tries) lookup(w *window, path []byte) (leaf, bool, error) {
 
 // blocks implements partitionIndex.
 func (x *tries) blocks(f *Finder, v *Projection, e *cache.Entry) (blockIndex, error) {
-	if e.Index == notIndexed {
+	if e.Index == notIndexed || v.thriftClustering {
 		return nil, nil
 	}
 	re, err := x.readRows(&f.iw, e.Index)

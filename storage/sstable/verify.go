@@ -304,6 +304,9 @@ func (c *verifier) ends(first, last []byte) error {
 // partition reads the rows of a partition and compares them with its block index.
 func (c *verifier) partition(p *partition, in *indexed) error {
 	c.seen.head(p)
+	if err := c.checkPaths(p, p.Static); err != nil {
+		return err
+	}
 	b := &c.blocks
 	b.list = in.blocks
 	if b.list != nil {
@@ -314,6 +317,9 @@ func (c *verifier) partition(p *partition, in *indexed) error {
 			return err
 		}
 		c.seen.unfiltered(u)
+		if err := c.checkPaths(p, u.Row); err != nil {
+			return err
+		}
 		if b.list != nil {
 			if err := b.next(u); err != nil {
 				return err

@@ -118,6 +118,9 @@ func (b *blockVerifier) enter(offset int64, bound Bound) error {
 			return b.fail("its first row is a different one")
 		}
 	case *blockLeaves:
+		if b.v.thriftClustering {
+			return nil
+		}
 		path := k.leaf
 		first := b.v.appendPath(nil, bound.Values, bound.Kind.side())
 		if bytes.Compare(path, first) > 0 {

@@ -269,7 +269,11 @@ func (tr *Service) examine(t *schema.Table, dir string, d sstable.Descriptor, o 
 		return w, fmt.Errorf("it was written with %s: give the table that compressor first, or use helenus sstable convert", schema.ColumnCompressor)
 	}
 	// TOC.txt is written last. Without it, only reading every byte shows that the other files are complete.
-	if !o.NoVerify || !slices.Contains(components, sstable.CompTOC) {
+	if r.HasThriftClass() {
+		if err := r.Verify(); err != nil {
+			return w, fmt.Errorf("%w. If its table sorted a composite or a LexicalUUIDType otherwise, use helenus sstable load", err)
+		}
+	} else if !o.NoVerify || !slices.Contains(components, sstable.CompTOC) {
 		if err := r.Verify(); err != nil {
 			return w, err
 		}
