@@ -195,6 +195,15 @@ func (b *durationBuilder) alternative(s string) (ok bool, err error) {
 	return true, nil
 }
 
+// IsZeroDuration reports whether v is a duration of zero, whose text is empty.
+func (t *Type) IsZeroDuration(v []byte) bool {
+	if t.Kind != Duration {
+		return false
+	}
+	d, err := ParseDurationBytes(v)
+	return err == nil && d == DurationValue{}
+}
+
 // Append appends d in the form 1y2mo3d4h5m6s7ms8us9ns, or nothing if it is zero.
 func (d DurationValue) Append(dst []byte) []byte {
 	months, days, nanos := d.Months, d.Days, d.Nanos

@@ -25,6 +25,10 @@ func (t *Type) AppendJSON(dst, v []byte) []byte {
 	if t.Kind != Blob && len(v) == 0 {
 		return append(dst, `""`...)
 	}
+	// Deviation: Cassandra writes "" for a duration of zero, and reads that back as an empty value.
+	if t.IsZeroDuration(v) {
+		return append(dst, `"0s"`...)
+	}
 	bare := false
 	switch t.Kind {
 	case Boolean, Tinyint, Smallint, Int, Bigint, Counter, Varint, Decimal:

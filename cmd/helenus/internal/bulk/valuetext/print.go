@@ -37,7 +37,7 @@ func AppendField(dst []byte, t *types.Type, v []byte) []byte {
 		address, _ := netip.AddrFromSlice(v)
 		return address.AppendTo(dst)
 	case types.Duration:
-		if d, _ := types.ParseDurationBytes(v); d == (types.DurationValue{}) {
+		if t.IsZeroDuration(v) {
 			return append(dst, "0s"...)
 		}
 	case types.List, types.Set, types.Map, types.Vector, types.Tuple, types.UDT:
