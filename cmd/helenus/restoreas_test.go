@@ -56,3 +56,35 @@ func TestRestoreBesideTheOriginal(t *testing.T) {
 		}
 	}
 }
+
+// TestRestoreAfterTypeHasGrown restores a keyspace into one table that exists and one that does not. A renamed field is refused.
+func TestRestoreAfterTypeHasGrown(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	o, store := operate(t, t.TempDir()), t.TempDir()
+	o.query("CREATE TYPE ks.part (a int)")
+	o.query("CREATE TYPE ks.around (p frozen<part>)")
+	for _, table := range []string{"ks.kept", "ks.dropped"} {
+		o.query("CREATE TABLE " + table + " (k int PRIMARY KEY, v around)")
+		o.query("INSERT INTO " + table + " (k, v) VALUES (1, {p: {a: 2}})")
+	}
+	want := o.rows("SELECT v.p.a FROM ks.kept")
+	succeed(t, "backup", store, "--host", "127.0.0.1:"+o.port)
+	for _, statement := range []string{
+		"TRUNCATE ks.kept", "DROP TABLE ks.dropped", "CREATE TYPE ks.later (x int)", "ALTER TYPE ks.part ADD b frozen<later>", "ALTER TYPE ks.part RENAME a TO z",
+	} {
+		o.query(statement)
+	}
+	restore := []string{"restore", store, "--keyspace", "ks", "--host", "127.0.0.1:" + o.port}
+	if code, _, errs := call(t, restore...); code == 0 || !strings.Contains(errs, "differs from the one in the backup") {
+		t.Errorf("exit code %d, %s", code, errs)
+	}
+	o.query("ALTER TYPE ks.part RENAME z TO a")
+	succeed(t, restore...)
+	for _, table := range []string{"ks.kept", "ks.dropped"} {
+		o.query("UPDATE " + table + " SET v = {p: {b: {x: 3}}} WHERE k = 2")
+		if got := o.rows("SELECT v.p.a FROM " + table + " WHERE k = 1"); !slices.Equal(got, want) {
+			t.Errorf("%s has %q", table, got)
+		}
+	}
+}

@@ -139,6 +139,9 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 		if !r.readOnly && slices.Contains(r.cluster.layout().Migrating, name) {
 			return nil, operations.Refused("Keyspace %s is being migrated, and its origin would lack these rows: wait for helenus migrate finish", name)
 		}
+		if err := r.growTypes(name); err != nil {
+			return nil, err
+		}
 		k := r.saved.Keyspaces.At(name)
 		more, err := r.missingSchema(k, r.current.Keyspaces.At(name))
 		if err != nil {

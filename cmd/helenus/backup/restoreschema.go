@@ -13,6 +13,24 @@ import (
 
 const networkTopology = "org.apache.cassandra.locator.NetworkTopologyStrategy"
 
+// growTypes gives the backup's user types of a keyspace the fields that the cluster has added to them. The saved values still fit.
+func (r *restorer) growTypes(keyspace string) (err error) {
+	have := r.current.Keyspaces.At(keyspace)
+	if have == nil {
+		return nil
+	}
+	for _, name := range have.TypeNames() {
+		live, saved := have.Types[name], r.saved.Keyspaces.At(keyspace).Types[name]
+		if saved == nil || live.Equal(saved) || !live.IsCompatibleWith(saved) || live.CheckFields(saved) != nil {
+			continue
+		}
+		if r.saved, err = schema.Apply(r.saved, &schema.PutType{Type: live}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // missingSchema compares the backup's keyspace k with "have", the cluster's keyspace of the same name. If the cluster has no such
 // keyspace, "have" is nil. The result is the schema changes that create whatever the cluster lacks. An existing table keeps its options,
 // indexes and views, but its columns must fit the restored rows.
@@ -93,6 +111,8 @@ func checkColumns(t, into *schema.Table) error {
 			return fmt.Errorf("has no column %s", c.Name)
 		case o.Kind != c.Kind || o.Position != c.Position || o.Desc != c.Desc || o.Type.String() != c.Type.String():
 			return fmt.Errorf("its column %s differs from the one in the backup", c.Name)
+		case o.Type.HasOwnOrder() != c.Type.HasOwnOrder():
+			return fmt.Errorf("its column %s sorts otherwise than in the backup: drop the table, and the restore creates it", c.Name)
 		case c.Mask != nil && o.Mask == nil:
 			return fmt.Errorf("its column %s is not masked as in the backup", c.Name)
 		case o.DroppedAt > c.DroppedAt:
