@@ -192,7 +192,11 @@ func (q *selection) derive(ctx context.Context, target *table, a clause.Assignme
 			d.at = q.add(selector)
 			return d, nil
 		case err == nil:
-			return d, fmt.Errorf("%s has the type %v, and column %s of %v has %s: --set can convert it with CAST", text, specs[0].Type, a.Column, target, to.Type)
+			advice := "--set can convert it with CAST"
+			if len(to.of.Elems) > 0 {
+				advice = "helenus unload and load can convert it"
+			}
+			return d, fmt.Errorf("%s has the type %v, and column %s of %v has %s: %s", text, specs[0].Type, a.Column, target, to.Type, advice)
 		case failure == nil || remote.Refused(err, cql.CodeInvalid):
 			failure = err
 		}
