@@ -17,7 +17,7 @@ func (t *Type) isThrift() bool {
 	return class == "LexicalUUIDType" || class == "CompositeType" || class == "DynamicCompositeType"
 }
 
-// HasThriftClass reports whether t is or contains a class that can have OwnOrder. An SSTable does not say in which order it has their values.
+// HasThriftClass reports whether t is or contains a class that can have OwnOrder.
 func (t *Type) HasThriftClass() bool {
 	return t.isThrift() || slices.ContainsFunc(t.Elems, (*Type).HasThriftClass)
 }

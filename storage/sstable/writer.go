@@ -154,6 +154,9 @@ func (w *Writer) summarize() error {
 	w.stats.Cardinality = w.seen.keys.appendTo(nil)
 	none := LogPosition{Segment: -1}
 	s.LogLower, s.LogUpper = none, none
+	if isAllOwnOrder(w.opts.Table.AllColumns()) {
+		s.LogIntervals = [][2]LogPosition{{none, none}}
+	}
 	s.CompressionRatio = w.data.ratio()
 	s.Level, s.RepairedAt, s.HostID = w.opts.Level, w.opts.RepairedAt, w.opts.HostID
 	s.MinClustering, s.MaxClustering = w.lowest.values, w.highest.values

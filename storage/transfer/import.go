@@ -270,8 +270,8 @@ func (tr *Service) examine(t *schema.Table, dir string, d sstable.Descriptor, o 
 	}
 	// TOC.txt is written last. Without it, only reading every byte shows that the other files are complete.
 	if r.HasThriftClass() {
-		if err := r.Verify(); err != nil {
-			return w, fmt.Errorf("%w. If its table sorted a composite or a LexicalUUIDType otherwise, use helenus sstable load", err)
+		if err := r.VerifyOrder(o.SameTable); err != nil {
+			return w, fmt.Errorf("%w. Move the rows with helenus copy or helenus sstable load", err)
 		}
 	} else if !o.NoVerify || !slices.Contains(components, sstable.CompTOC) {
 		if err := r.Verify(); err != nil {

@@ -108,6 +108,11 @@ func (in *input) load(ctx context.Context, o Options) (Counts, error) {
 		if err == nil && r.Statistics().Partitioner != readers[0].Statistics().Partitioner {
 			err = errors.New("the SSTables have different partitioners")
 		}
+		if err == nil && r.MayHaveByteOrder() {
+			if err = r.CheckAnyOrder(false); err != nil {
+				err = fmt.Errorf("%w. Import it into a table of its own order, and move the rows with helenus copy", err)
+			}
+		}
 		if err != nil {
 			return Counts{}, fmt.Errorf("%s: %w", r.Descriptor(), err)
 		}

@@ -42,7 +42,7 @@ func (o *options) writeLarge(to io.Writer, r *largeRow) error {
 		case v != nil && t.IsString() && t.Validate(v) == nil:
 			o.WriteProtected(w, v)
 		default:
-			o.WriteProtected(w, o.appendField(nil, t, v))
+			o.WriteProtected(w, o.format.Append(nil, t, v))
 		}
 	}
 	w.WriteString("\r\n")

@@ -150,20 +150,12 @@ func (r *reader) read(ctx context.Context) (pg page, more bool, err error) {
 	pg = page{text: make([]byte, 0, r.size+r.size/8), ends: make([]int, len(res.Rows))}
 	columns := res.Metadata.Columns
 	for i, row := range res.Rows {
-		field := func(dst []byte, i int) []byte { return r.appendField(dst, columns[i].Type, row[i]) }
+		field := func(dst []byte, i int) []byte { return r.format.Append(dst, columns[i].Type, row[i]) }
 		pg.text = r.AppendRow(pg.text, len(row), field, func(i int) bool { return r.looksLikeNull(columns[i].Type, row[i]) })
 		pg.ends[i] = len(pg.text)
 	}
 	r.size = len(pg.text)
 	return pg, r.State != nil, nil
-}
-
-// appendField appends the text of a value. A duration of zero has none in cqlsh, and would come back as null.
-func (o *options) appendField(dst []byte, t *types.Type, v []byte) []byte {
-	if t.IsZeroDuration(v) {
-		return append(dst, "0s"...)
-	}
-	return o.format.Append(dst, t, v)
 }
 
 // looksLikeNull reports whether a value is an empty text that only quotes can tell from null.
