@@ -88,3 +88,31 @@ func TestRestoreAfterTypeHasGrown(t *testing.T) {
 		}
 	}
 }
+
+// TestRestoreRefusesGrownKey checks that no way of restoring leaves rows that their partition key cannot reach, or an empty table.
+func TestRestoreRefusesGrownKey(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	o, store := operate(t, t.TempDir()), t.TempDir()
+	o.query("CREATE TYPE ks.p (a int)")
+	o.query("CREATE TABLE ks.t (k frozen<p> PRIMARY KEY)")
+	o.query("INSERT INTO ks.t (k) VALUES ({a: 1})")
+	succeed(t, "backup", store, "--host", "127.0.0.1:"+o.port)
+	o.query("DROP TABLE ks.t")
+	o.query("ALTER TYPE ks.p ADD b int")
+	restore := func(flags string) []string {
+		return append([]string{"restore", store, "--host", "127.0.0.1:" + o.port}, strings.Fields(flags)...)
+	}
+	for _, flags := range []string{"--keyspace ks", "--table ks.t", "--table ks.t --as ks.again"} {
+		if code, _, errs := call(t, restore(flags)...); code == 0 || !strings.Contains(errs, "could not be found") {
+			t.Errorf("%s: exit code %d, %s", flags, code, errs)
+		}
+	}
+	if tables := o.rows("SELECT table_name FROM system_schema.tables WHERE keyspace_name = 'ks'"); len(tables) > 0 {
+		t.Errorf("the refusals have left the tables %q", tables)
+	}
+	succeed(t, restore("--table ks.t --as fresh.t")...)
+	if len(o.rows("SELECT * FROM fresh.t WHERE k = {a: 1}")) != 1 {
+		t.Error("the row is not found in a new keyspace")
+	}
+}

@@ -102,24 +102,7 @@ func (x *excerptSchema) build() (*schema.Snapshot, error) {
 			changes = append(changes, &schema.PutTable{Table: x.copies[t.ID]})
 		}
 	}
-	s, err := schema.Restore(systemSchema(), changes, 0)
-	if have := x.current.Keyspaces.At(x.AsKeyspace); have != nil {
-		// A type that has gained fields since the backup still reads the old values.
-		for _, name := range have.TypeNames() {
-			if err != nil {
-				break
-			}
-			if old := s.Keyspaces.At(x.AsKeyspace).Types[name]; old != nil && extends(have.Types[name], old) {
-				s, err = schema.Apply(s, &schema.PutType{Type: have.Types[name]})
-			}
-		}
-	}
-	return s, err
-}
-
-// extends reports whether the user type t begins with the fields of the type "old".
-func extends(t, old *schema.UserType) bool {
-	return t.IsCompatibleWith(old) && t.CheckFields(old) == nil
+	return schema.Restore(systemSchema(), changes, 0)
 }
 
 // definitions returns the types, functions and notes of the excerpt. A single table takes only the types and masking functions that it uses.

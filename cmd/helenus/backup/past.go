@@ -130,6 +130,9 @@ func (p *pastCopier) define(k *schema.Keyspace) (changes []schema.Change, err er
 		return nil, err
 	}
 	p.copy = s.ByID.At(t.ID)
+	if err := checkGrownTable(p.copy, t); err != nil {
+		return nil, err
+	}
 	return append(changes, &schema.PutTable{Table: p.copy}), nil
 }
 

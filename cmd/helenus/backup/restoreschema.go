@@ -13,24 +13,6 @@ import (
 
 const networkTopology = "org.apache.cassandra.locator.NetworkTopologyStrategy"
 
-// growTypes gives the backup's user types of a keyspace the fields that the cluster has added to them. The saved values still fit.
-func (r *restorer) growTypes(keyspace string) (err error) {
-	have := r.current.Keyspaces.At(keyspace)
-	if have == nil {
-		return nil
-	}
-	for _, name := range have.TypeNames() {
-		live, saved := have.Types[name], r.saved.Keyspaces.At(keyspace).Types[name]
-		if saved == nil || live.Equal(saved) || !live.IsCompatibleWith(saved) || live.CheckFields(saved) != nil {
-			continue
-		}
-		if r.saved, err = schema.Apply(r.saved, &schema.PutType{Type: live}); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // missingSchema compares the backup's keyspace k with "have", the cluster's keyspace of the same name. If the cluster has no such
 // keyspace, "have" is nil. The result is the schema changes that create whatever the cluster lacks. An existing table keeps its options,
 // indexes and views, but its columns must fit the restored rows.
