@@ -240,9 +240,9 @@ func (s *scope) writes(st *ast.Transaction) error {
 			}
 			computed[o.Column] = o.Kind == OpCompute
 		}
-		// A computed write such as c = c + 1 can violate a constraint of the column, and the error then reveals something about the stored
+		// A computed write such as c = c + 1 can overflow or violate a constraint, and the error then reveals something about the stored
 		// value. So if the column is masked, the write needs the same permission as a comparison with that column.
-		s.masks.noteTested(func(c *schema.Column) bool { return computed[c] && len(c.Checks) > 0 && s.masks.covers(c) })
+		s.masks.noteTested(func(c *schema.Column) bool { return computed[c] && s.masks.covers(c) })
 		s.transaction.Writes = append(s.transaction.Writes, m)
 	}
 	return nil

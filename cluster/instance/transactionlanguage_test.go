@@ -70,7 +70,7 @@ func TestMasksInTransactions(t *testing.T) {
 		s := startSite(t, 1, dialect6+withRights+"dynamic_data_masking_enabled: true\n")
 		root := s.Login("cassandra")
 		s.Run(root, createKeyspace, createAlice, "CREATE TABLE ks.m (k int PRIMARY KEY, v text MASKED WITH DEFAULT, clear text, "+
-			"e map<int, text> MASKED WITH DEFAULT, n int MASKED WITH DEFAULT CHECK n < 10)"+withFullMode, "CREATE TABLE ks.open LIKE ks.m",
+			"e map<int, text> MASKED WITH DEFAULT, n int MASKED WITH DEFAULT CHECK n < 10, total int MASKED WITH DEFAULT)"+withFullMode, "CREATE TABLE ks.open LIKE ks.m",
 			"CREATE TABLE ks.keyed (k text MASKED WITH DEFAULT PRIMARY KEY)"+withFullMode,
 			"GRANT SELECT ON KEYSPACE ks TO alice", "GRANT MODIFY ON KEYSPACE ks TO alice", "GRANT UNMASK ON ks.open TO alice",
 			"INSERT INTO ks.m (k, v, clear, e, n) VALUES (1, 'secret', 'a', {1: 'secret'}, 1)", "INSERT INTO ks.open (k, v) VALUES (1, 'shown')")
@@ -85,6 +85,7 @@ func TestMasksInTransactions(t *testing.T) {
 		test := func(c string) string { return lets + "IF " + c + " THEN DELETE FROM ks.m WHERE k = 2; END IF" }
 		guesses := []string{
 			test("x.v = 'secret'"), test("x.v IS NULL"), test("x.e[1] > 's'"), "UPDATE ks.m SET n += 1 WHERE k = 1;",
+			"UPDATE ks.m SET total += 1 WHERE k = 1;",
 			"LET y = (SELECT * FROM ks.keyed WHERE k = 'guess'); SELECT y.k;", "SELECT k FROM ks.m WHERE k = 1 AND v = 'secret' ALLOW FILTERING;",
 		}
 		copies := []string{
