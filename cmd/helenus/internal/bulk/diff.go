@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/clause"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
@@ -164,6 +165,9 @@ func (r *comparing) change(old, row, key [][]byte, s *scope) *change {
 		if row != nil {
 			c.new[i] = versionOf(r.to.looked.cellOf(row, r.to.derived[n], &t.columns[i], stamp{unknown, 0}), now)
 		}
+		if differOnlyInOrder(t.columns[i].of, c.old[i].value, c.new[i].value) {
+			c.old[i] = c.new[i]
+		}
 	}
 	switch {
 	case s != &t.row:
@@ -181,6 +185,16 @@ func (r *comparing) change(old, row, key [][]byte, s *scope) *change {
 		return nil
 	}
 	return c
+}
+
+// differOnlyInOrder reports whether two sets or maps of a Thrift class have the same content. Each table may sort it otherwise.
+func differOnlyInOrder(t *types.Type, a, b []byte) bool {
+	if !t.HasThriftClass() || isSame(a, b) {
+		return false
+	}
+	a, invalid := t.Normalize(a)
+	b, err := t.Normalize(b)
+	return invalid == nil && err == nil && isSame(a, b)
 }
 
 // isCreated reports whether a revert may remove a row that only the target has. It must not if the row has a value that the change leaves

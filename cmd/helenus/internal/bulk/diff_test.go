@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
@@ -153,6 +154,29 @@ func TestKilledDiffListsEachRowOnce(t *testing.T) {
 		d.From.Rate = 0
 		if b.differs(d, Differences{Listed: 700}); b.said.Count("Continuing") != 1 || strings.Count(b.read("diff"), "\n") != 700 {
 			t.Error(b.said.Tail(5))
+		}
+	})
+}
+
+// TestDiffIgnoresOrderOfThriftClasses checks that tables with such keys are compared, and that only the content of their sets counts.
+func TestDiffIgnoresOrderOfThriftClasses(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		for table, last := range map[string]string{"source": "'1'", "target": "'2'"} {
+			b.run("CREATE TABLE k." + table + " (p int, c 'CompositeType(Int32Type)', s set<'CompositeType(Int32Type)'>, PRIMARY KEY (p, c))")
+			for _, c := range []string{"'-1'", "'0'", last} {
+				b.run("INSERT INTO k." + table + " (p, c, s) VALUES (1, " + c + ", {'-1', '1'})")
+			}
+		}
+		b.differs(b.diff("source", "target", ""), Differences{Listed: 2})
+
+		element, err := types.ParseJavaName("CompositeType(Int32Type)")
+		b.must(err)
+		set := types.SetOf(element, false)
+		one, minusOne := []byte{0, 4, 0, 0, 0, 1, 0}, []byte{0, 4, 255, 255, 255, 255, 0}
+		of := func(elements ...[]byte) []byte { return set.AppendCollection(nil, elements) }
+		if !differOnlyInOrder(set, of(one, minusOne), of(minusOne, one)) || differOnlyInOrder(set, of(one, minusOne), of(one)) {
+			t.Error("the order of a set counts, or its content does not")
 		}
 	})
 }

@@ -26,7 +26,8 @@ func (r *comparing) planOrder(ctx context.Context) (*rowOrder, error) {
 		return nil, nil
 	}
 	for i, d := range r.from.derived[:to.row.keys] {
-		if d.from != i {
+		// The order of a Thrift class depends on the age of its table, which CQL does not tell.
+		if d.from != i || to.columns[i].of.HasThriftClass() {
 			return nil, nil
 		}
 	}
