@@ -106,6 +106,10 @@ func (f *Format) scalar(dst []byte, t *types.Type, v []byte, precision precision
 	case types.Inet:
 		address, _ := netip.AddrFromSlice(v)
 		return address.AppendTo(dst)
+	case types.Duration:
+		if f.Data && t.IsZeroDuration(v) { // cqlsh writes nothing, which is read back as null
+			return append(dst, "0s"...)
+		}
 	}
 	return t.AppendText(dst, v)
 }

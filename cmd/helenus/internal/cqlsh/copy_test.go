@@ -114,11 +114,12 @@ func TestRCValuesAreText(t *testing.T) {
 
 func TestCopyKeepsEveryValue(t *testing.T) {
 	u := newUser(t)
-	const columns = " (k text PRIMARY KEY, v text, d double, du duration, da date, ts timestamp, m map<time, frozen<set<text>>>, u frozen<u>, vec vector<float, 2>);"
+	const columns = " (k text PRIMARY KEY, v text, d double, du duration, da date, ts timestamp, m map<time, frozen<set<text>>>, u frozen<u>, vec vector<float, 2>, " +
+		"zeros tuple<duration, list<duration>>);"
 	u.run(keyspace+`USE k; CREATE TYPE u ("A b" tuple<int, text>, c inet); CREATE TABLE a`+columns+"CREATE TABLE b"+columns+
 		`INSERT INTO a (k, v, d, du, da, ts, m, u, vec) VALUES ('"\', 'a\n`+"\r\n\t"+`''=1', 0.12345678901234568, -1y2ns, 0, 999999999999999,
 			{'01:02:03': {'', 'None', 'a'', b: }'}, '04:05:06': {}}, {"A b": (null, 'null'), c: '::1'}, [0.1, 1e-30]);
-		INSERT INTO a (k, v, du, ts, u) VALUES (' ', '', 0s, -62135596799999, {c: null})`, 0)
+		INSERT INTO a (k, v, du, zeros, ts, u) VALUES (' ', '', 0s, (0s, [0s]), -62135596799999, {c: null})`, 0)
 	for _, options := range []string{";", " WITH NULL = '<null>' AND DOUBLEPRECISION = 17 AND FLOATPRECISION = 17 AND ENCODING = 'utf16';"} {
 		u.run("TRUNCATE k.b; COPY k.a TO 'a.csv'"+options+"COPY k.b FROM 'a.csv'"+options, 0, "2 rows exported", "2 rows imported")
 		if a, b := u.run("SELECT JSON * FROM k.a", 0), u.run("SELECT JSON * FROM k.b", 0); a != b {
