@@ -22,6 +22,15 @@ type plan struct {
 	setup, flawed []statement
 	// reads has one query for each table and view.
 	reads []string
+	// tables lists the tables without their views.
+	tables []*table
+}
+
+// table is a table of a plan.
+type table struct {
+	name string
+	// lines has the flawed rows as JSON, for helenus load.
+	lines []string
 }
 
 // place is where a table has its column v, whose type is drawn. The format gives the columns of the table.
@@ -38,7 +47,7 @@ var places = []place{
 }
 
 // ways lists how a statement can give a value.
-var ways = []string{"literal", "bound", "marker", "json", "from_json", "function", "cast", "user function", "condition", "batch"}
+var ways = []string{"literal", "bound", "marker", "json", "from_json", "function", "cast", "user function", "condition", "batch", "transaction"}
 
 // drawPlan draws two tables for each native type: one with that type or a compound of it, and one with more deeply nested types. In any
 // seven consecutive seeds, the first has the native type once by itself, and once in each kind of compound.
@@ -60,13 +69,15 @@ func drawPlan(seed uint64) *plan {
 		p.setup = append(p.setup, statement{text: text, needed: true})
 	}
 	for i, t := range types {
-		p.addTable(d.chance, fmt.Sprint("t", i), t)
+		p.addTable(d.chance, &table{name: fmt.Sprint("t", i)}, t)
 	}
 	return p
 }
 
 // addTable adds a table with a column of the type t, with an index, a view and a function where the type allows them, and the writes to it.
-func (p *plan) addTable(chance *rand.Rand, table string, t *cqlType) {
+func (p *plan) addTable(chance *rand.Rand, added *table, t *cqlType) {
+	table := added.name
+	p.tables = append(p.tables, added)
 	at := places[chance.IntN(len(places))]
 	if t.has("duration") {
 		at = places[0]
@@ -76,6 +87,9 @@ func (p *plan) addTable(chance *rand.Rand, table string, t *cqlType) {
 		column = t.String()
 	}
 	create := fmt.Sprintf("CREATE TABLE %s (%s)", table, fmt.Sprintf(at.format, column))
+	if chance.IntN(4) == 0 {
+		create += " WITH transactional_mode = 'full'"
+	}
 	p.setup = append(p.setup, statement{text: create, needed: true})
 	p.reads = append(p.reads, "SELECT * FROM "+keyspace+"."+table)
 	if at == places[0] && column == t.frozen() && !t.has("duration") {
@@ -103,6 +117,7 @@ func (p *plan) addTable(chance *rand.Rand, table string, t *cqlType) {
 			for _, way := range ways {
 				p.flawed = append(p.flawed, write(table, len(p.setup)+len(p.flawed)+1<<20, way, v, part))
 			}
+			added.lines = append(added.lines, fmt.Sprintf(`{"id": %d, "c": 1, "v": %s}`, len(added.lines), v.json()))
 		}
 		part.flaw = good
 	}
@@ -149,6 +164,8 @@ func write(table string, id int, way string, v, part *value) statement {
 		text = insert("from_json('"+v.json()+"')") + " IF NOT EXISTS"
 	case "batch":
 		text = fmt.Sprintf("BEGIN BATCH %s; DELETE FROM spare WHERE id = %d; APPLY BATCH", insert(v.literal(fromBlob)), id)
+	case "transaction":
+		text = fmt.Sprintf("BEGIN TRANSACTION %s; COMMIT TRANSACTION", insert(v.literal(fromBlob)))
 	}
 	return statement{text: text, way: way}
 }

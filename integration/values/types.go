@@ -1,6 +1,6 @@
 // Package values tests that no value can stop a node. It draws types, and writes empty, null, short and long values to each level of their
-// nesting, in each way that a statement offers. Whatever the node accepts must survive a flush, a compaction and a kill, and real drivers
-// must be able to read it.
+// nesting, in each way that a statement offers, and by helenus load. Whatever the node accepts must survive a flush, a compaction, a kill
+// and an import, and a feed and real drivers must be able to read it.
 package values
 
 import (

@@ -33,7 +33,9 @@ func TestValues(t *testing.T) {
 
 // try runs the plan of one seed on a ring in which each node has all rows.
 func try(t *testing.T, seed uint64, nodes int, readers map[string]reader) {
-	env := []string{"HELENUS_MATERIALIZED_VIEWS_ENABLED=true", "HELENUS_USER_DEFINED_FUNCTIONS_ENABLED=true", "HELENUS_COMMITLOG_SYNC=periodic"}
+	env := []string{
+		"HELENUS_MATERIALIZED_VIEWS_ENABLED=true", "HELENUS_USER_DEFINED_FUNCTIONS_ENABLED=true", "HELENUS_COMMITLOG_SYNC=periodic", "HELENUS_CQL_DIALECT=6.0",
+	}
 	ring, err := start.NewRingWith(nodes, env)
 	must(t, err)
 	defer func() { must(t, ring.Stop()) }()
@@ -61,7 +63,10 @@ func try(t *testing.T, seed uint64, nodes int, readers map[string]reader) {
 		}
 	}
 
+	send(t, client, []statement{p.createFeed()})
 	accepted := send(t, client, p.flawed)
+	load(t, ring, p)
+	readFeed(t, ring, p)
 	t.Logf("seed %d: of %d flawed writes, the node accepts %v", seed, len(p.flawed), accepted)
 	for _, way := range ways {
 		if accepted[way] == 0 {
@@ -69,9 +74,13 @@ func try(t *testing.T, seed uint64, nodes int, readers map[string]reader) {
 		}
 	}
 	want := rowsOf(t, ring, p.reads)
-	for _, steps := range [][]string{{"kill"}, {"flush"}, {"compact", "kill"}} {
+	for _, steps := range [][]string{{"kill"}, {"flush"}, {"compact", "kill"}, {"snapshot -t saved", "import"}} {
 		for _, step := range steps {
-			onAllNodes(t, ring, step)
+			if step == "import" {
+				importAgain(t, ring, p)
+			} else {
+				onAllNodes(t, ring, step)
+			}
 		}
 		for i, got := range rowsOf(t, ring, p.reads) {
 			if !slices.Equal(got, want[i]) {
@@ -153,12 +162,7 @@ func onAllNodes(t *testing.T, ring *start.Ring, verb string) {
 			must(t, ring.Restart(i))
 			continue
 		}
-		host, port, _ := strings.Cut(ring.Admin(i), ":")
-		cmd, err := start.Command("nodetool", "-h", host, "-p", port, verb, keyspace)
-		must(t, err)
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("nodetool %s: %v: %s", verb, err, out)
-		}
+		nodetool(t, ring, i, append(strings.Fields(verb), keyspace)...)
 	}
 	client := oracle.NewRunner(ring.Nodes[0].Address)
 	defer client.Close()
