@@ -172,7 +172,7 @@ func (a *alteration) addColumn(d ColumnDef, typ *types.Type) error {
 func checkReadd(c, was *Column) error {
 	kinds := map[ColumnKind]string{Static: "STATIC", Regular: "REGULAR"}
 	switch {
-	case !canRead(c.Type, was.Type):
+	case !c.Type.IsSerializationCompatibleWith(was.Type):
 		return cql.Invalidf("Cannot re-add previously dropped column '%s' of type %s, incompatible with previous type %s",
 			c.Name, c.Type, was.Type)
 	case c.Kind != was.Kind:
@@ -182,71 +182,6 @@ func checkReadd(c, was *Column) error {
 		return cql.Invalidf("Cannot re-add previously dropped counter column %s", c.Name)
 	}
 	return nil
-}
-
-// canRead reports whether the type t can read values that were written with the old type "was". Source:
-// org.apache.cassandra.db.marshal.AbstractType.isSerializationCompatibleWith.
-func canRead(t, was *types.Type) bool {
-	if t.Equal(was) {
-		return true
-	}
-	if was.IsMultiCell() != t.IsMultiCell() {
-		return false
-	}
-	switch t.Kind {
-	case types.Blob:
-		return !fixedLength(was)
-	case types.Text:
-		return was.Kind == types.Ascii
-	case types.Bigint, types.Timestamp:
-		return was.Kind == types.Bigint || was.Kind == types.Timestamp
-	case types.UUID:
-		return was.Kind == types.Timeuuid
-	case types.List:
-		return was.Kind == types.List && canRead(t.Elems[0], was.Elems[0])
-	case types.Set, types.Map:
-		return t.Kind == was.Kind && sortsAlike(t.Elems[0], was.Elems[0]) && allOf(t.Elems[1:], was.Elems[1:], canRead)
-	case types.Tuple:
-		return was.Kind == types.Tuple && len(was.Elems) <= len(t.Elems) && allOf(t.Elems, was.Elems, canRead)
-	}
-	return false
-}
-
-// sortsAlike reports whether the type t can read values that were written with the old type "was", and also sorts those values in the same
-// order. Set elements and map keys need both properties.
-func sortsAlike(t, was *types.Type) bool {
-	switch {
-	case t.Equal(was):
-		return true
-	case t.Kind == types.Blob:
-		return was.Kind == types.Text || was.Kind == types.Ascii
-	case t.IsCollection() || t.Kind == types.Tuple || t.Kind == types.Text:
-		return canRead(t, was)
-	}
-	return false
-}
-
-// allOf pairs the elements of a and b by index, and reports whether the callback "ok" accepts every pair.
-func allOf(a, b []*types.Type, ok func(a, b *types.Type) bool) bool {
-	for i := range min(len(a), len(b)) {
-		if !ok(a[i], b[i]) {
-			return false
-		}
-	}
-	return true
-}
-
-// fixedLength reports whether Cassandra stores values of t without their length. Source:
-// AbstractType.valueLengthIfFixed.
-func fixedLength(t *types.Type) bool {
-	switch t.Kind {
-	case types.Boolean, types.Int, types.Float, types.Bigint, types.Counter, types.Double, types.Timestamp,
-		types.UUID, types.Timeuuid:
-		return true
-	case types.Vector:
-		return fixedLength(t.Elems[0])
-	}
-	return false
 }
 
 func (a *alteration) drop() error {
