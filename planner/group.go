@@ -70,11 +70,22 @@ func (s *scope) grouping(p *SelectPlan, st *ast.Select) error {
 	if g.Clustering > 0 && p.Distinct {
 		return cql.Invalidf("Grouping on clustering columns is not allowed for SELECT DISTINCT queries")
 	}
-	if call != nil && !call.fn.Monotonic {
+	if call != nil && !call.isMonotonic() {
 		return cql.Invalidf("Only monotonic functions are supported in the GROUP BY clause. Got: %s ", call.fn)
 	}
 	p.Group = g
 	return nil
+}
+
+// isMonotonic reports whether the result of the call never decreases if its column increases. A function only promises that for its
+// first argument.
+func (x *callSelectable) isMonotonic() bool {
+	if !x.fn.Monotonic {
+		return false
+	}
+	constant := true
+	columnsOf(func(*schema.Column) { constant = false }, x.args[1:])
+	return constant
 }
 
 var errGroupOrder = cql.Invalidf("Group by currently only support groups of columns following their declared order in the PRIMARY KEY")
