@@ -103,6 +103,9 @@ func (x *setSelectable) build(b *selectionBuilder, expected *types.Type) (Select
 	if t == nil {
 		return nil, cannotInfer(x)
 	}
+	if t.Kind == types.Set && t.Elems[0].Kind == types.Duration {
+		return nil, cql.Invalidf("Durations are not allowed inside sets: %s", t.Freeze())
+	}
 	items, err := buildAll(b, x.items, t.Elems[0])
 	return &collectionSelector{t, items}, err
 }

@@ -243,7 +243,11 @@ func (x *timeSelectable) exactType() *types.Type {
 }
 
 func (x *timeSelectable) assignable(recv Spec) (types.Assignability, error) {
-	return typeMatch(x.exactType(), recv)
+	t := x.exactType()
+	if t != nil {
+		t = t.Freeze() // the list is a computed value, so it also fits where a frozen list is expected
+	}
+	return typeMatch(t, recv)
 }
 func (x *timeSelectable) columns(f func(*schema.Column)) { x.of.columns(f) }
 func (x *timeSelectable) name() string                   { return x.word + "(" + x.of.name() + ")" }
