@@ -29,7 +29,7 @@ func Describe(w Writer, p *planner.DescribePlan, feeds []schema.Description, cur
 	def := p.Def
 	def.Current = current
 	if def.Kind == cql.DescribeCluster {
-		return Result{}, describeCluster(w.Describe(), current != "", sink)
+		return Result{}, describeCluster(w.Describe(), current != "" && !schema.IsSystem(current), sink)
 	}
 	snap := w.Schema()
 	list, err := schema.DescribeWithFeeds(snap, def, feeds)
@@ -89,8 +89,8 @@ func describeStart(state []byte, snap *schema.Snapshot, n int) (int, error) {
 	return int(start), nil
 }
 
-// describeCluster executes DESCRIBE CLUSTER. The parameter "ranges" is true if the session has a current keyspace. The result then
-// includes the owners of the token ranges.
+// describeCluster executes DESCRIBE CLUSTER. The parameter "ranges" is true if the session's current keyspace is a user's. The result
+// then includes the owners of the token ranges.
 func describeCluster(info ClusterInfo, ranges bool, sink Sink) error {
 	spec := func(name string, t *types.Type) planner.Spec {
 		return planner.Spec{Keyspace: "system", Table: "describe", Name: name, Type: t}
