@@ -32,6 +32,9 @@ const (
 	opLoggedIn = 0x10 // AUTH_SUCCESS
 )
 
+// headerTracing is the flag in a header that asks for a trace, or that announces its id.
+const headerTracing = 0x02
+
 // conn is one connection with one request in flight at a time. It is not safe for concurrent use.
 type conn struct {
 	version byte
@@ -39,6 +42,7 @@ type conn struct {
 	r       io.Reader
 	framed  bool
 	stream  int16
+	flags   byte // of the header of each request
 }
 
 // defaultLogin is the account that logs in if the server asks for a login and the script names none. Cassandra creates
@@ -90,7 +94,7 @@ func (c *conn) close() { c.nc.Close() }
 // ask sends one request and waits for its answer.
 func (c *conn) ask(opcode byte, body []byte) (frame, error) {
 	c.stream = (c.stream + 1) & 0x7FFF
-	data := appendFrame(nil, frame{version: c.version, stream: c.stream, opcode: opcode, body: body})
+	data := appendFrame(nil, frame{version: c.version, flags: c.flags, stream: c.stream, opcode: opcode, body: body})
 	if c.framed {
 		data = appendSegments(nil, data)
 	}

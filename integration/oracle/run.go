@@ -266,6 +266,10 @@ func (r *Runner) exchange(s *Step) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.Trace {
+		c.flags = headerTracing
+		defer func() { c.flags = 0 }()
+	}
 	switch {
 	case s.Batch != nil:
 		return r.batch(c, s)
@@ -468,7 +472,7 @@ func (r *Runner) batch(c *conn, s *Step) ([]string, error) {
 // warnings reads the optional fields before a body: tracing id, warnings and custom payload.
 func warnings(f frame, rd *reader) []string {
 	var out []string
-	if f.flags&0x02 != 0 {
+	if f.flags&headerTracing != 0 {
 		rd.take(16)
 		out = append(out, "traced")
 	}

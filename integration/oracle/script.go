@@ -37,6 +37,7 @@ type Step struct {
 	Wait      time.Duration  // time to wait before sending
 	Execute   string         // execute the statement prepared under this name
 	SkipMeta  bool           // ask for rows without column metadata
+	Trace     bool           // ask for a trace
 	Unordered bool           // sort the rows, because their order is undefined
 	Masks     []string       // parts of the answer that vary from run to run
 	Hide      *regexp.Regexp // matches parts of a message that vary
@@ -209,6 +210,8 @@ func (p *scriptParser) directive(text string) (err error) {
 		p.step.Reconnect = true
 	case "skip-metadata":
 		p.step.SkipMeta = true
+	case "trace":
+		p.step.Trace = true
 	case "unordered":
 		p.step.Unordered = true
 	case "mask":
