@@ -1,0 +1,29 @@
+--- Views whose keys are renamed or restricted, and writes that pass a view by.
+CREATE KEYSPACE o_branches_views WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
+USE o_branches_views;
+CREATE TABLE t (k int, c int, d int, v int, w int, x int, l list<int>, PRIMARY KEY (k, c, d)) WITH CLUSTERING ORDER BY (c DESC, d ASC);
+CREATE MATERIALIZED VIEW o_branches_views.a AS SELECT k, c, d, v FROM t WHERE k IS NOT NULL AND (c, d) IN ((1, 1), (2, 2)) PRIMARY KEY (k, c, d) WITH CLUSTERING ORDER BY (c ASC, d DESC);
+CREATE MATERIALIZED VIEW b AS SELECT * FROM t WHERE k IN (1, 2) AND (c, d) > (1, 0) AND v IS NOT NULL PRIMARY KEY (v, k, c, d);
+CREATE MATERIALIZED VIEW e AS SELECT k, c, d FROM t WHERE k IS NOT NULL AND c IS NOT NULL AND d = 1 PRIMARY KEY (d, k, c);
+CREATE MATERIALIZED VIEW x AS SELECT * FROM b WHERE k IS NOT NULL AND c IS NOT NULL AND d IS NOT NULL AND v IS NOT NULL PRIMARY KEY (k, v, c, d);
+CREATE MATERIALIZED VIEW x AS SELECT * FROM t WHERE k IS NOT NULL AND c IS NOT NULL AND d IS NOT NULL AND l IS NOT NULL PRIMARY KEY (k, l, c, d);
+CREATE MATERIALIZED VIEW x AS SELECT * FROM t WHERE k IS NOT NULL AND c IS NOT NULL AND d IS NOT NULL AND expr(i, 'a') PRIMARY KEY (k, c, d);
+CREATE MATERIALIZED VIEW x AS SELECT * FROM t WHERE k IS NOT NULL AND c IS NOT NULL AND d IS NOT NULL PRIMARY KEY (k, c, d) WITH CLUSTERING ORDER BY (c ASC, c DESC);
+CREATE TRIGGER x ON b USING 'nope';
+ALTER MATERIALIZED VIEW o_branches_views.a WITH comment = 'a';
+-- wait 1000
+INSERT INTO t (k, c, d, v, w) VALUES (1, 1, 1, 1, 1) USING TIMESTAMP 10;
+INSERT INTO t (k, c, d, v, l) VALUES (1, 2, 2, 2, [1]) USING TIMESTAMP 10;
+INSERT INTO t (k, c, d, v) VALUES (3, 0, 0, 3) USING TIMESTAMP 10;
+UPDATE t USING TIMESTAMP 11 AND TTL 100000 SET w = 1 WHERE k = 1 AND c = 3 AND d = 1;
+UPDATE t USING TIMESTAMP 11 AND TTL 200000 SET x = 1 WHERE k = 1 AND c = 3 AND d = 1;
+UPDATE t USING TIMESTAMP 12 SET w = null, l = l + [2] WHERE k = 1 AND c = 2 AND d = 2;
+BEGIN BATCH USING TIMESTAMP 13 DELETE FROM t WHERE k = 1 AND c > 3 AND c < 6 INSERT INTO t (k, c, d, v) VALUES (1, 7, 1, 7) DELETE FROM t WHERE k = 1 AND c = 0 INSERT INTO t (k, c, d, v) VALUES (1, -1, 1, 8) APPLY BATCH;
+BEGIN BATCH USING TIMESTAMP 14 DELETE FROM t WHERE k = 1 AND c >= 4 INSERT INTO t (k, c, d, v) VALUES (2, 1, 1, 9) APPLY BATCH;
+ALTER TABLE t RENAME c TO c2 AND k TO k2;
+INSERT INTO t (k2, c2, d, v) VALUES (2, 2, 2, 5) USING TIMESTAMP 15;
+SELECT view_name, where_clause FROM system_schema.views WHERE keyspace_name = 'o_branches_views';
+SELECT * FROM a;
+SELECT * FROM b;
+SELECT * FROM e;
+DROP MATERIALIZED VIEW o_branches_views.a;
