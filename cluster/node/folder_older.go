@@ -10,7 +10,6 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
-	"github.com/helenusdb/helenus/storage/reserve"
 	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -32,7 +31,7 @@ func olderStart(fsys vfs.FS, dir string) time.Time {
 	if !ranOlder(fsys, dir) {
 		return time.Time{}
 	}
-	info, _ := fsys.Stat(path.Join(dir, reserve.Name)) // without the file, the time is zero
+	info, _ := fsys.Stat(path.Join(dir, smallfile.Reserve)) // without the file, the time is zero
 	return info.ModTime
 }
 

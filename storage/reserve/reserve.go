@@ -2,10 +2,10 @@
 // itself needs space: startup, DROP and TRUNCATE all write before they remove anything. When such a write finds the disk full, FS releases
 // a piece of the reserve for that write.
 //
-// The space is preallocated to an empty file (vfs.File.Reserve), so it adds nothing to a copy of the folder. On a file system that cannot
-// preallocate, there is no reserve.
+// The space is preallocated (vfs.File.Reserve) to the empty file smallfile.Reserve, so it adds nothing to a copy of the folder. On a file
+// system that cannot preallocate, there is no reserve.
 //
-// Of the other storage packages, this package may import only storage/vfs.
+// Of the other storage packages, this package may import only storage/vfs and storage/smallfile.
 package reserve
 
 import (
@@ -17,11 +17,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
-
-// Name is the name of the empty file to which the reserved disk space is allocated.
-const Name = "room.reserve"
 
 const (
 	// Size is the whole reserve, in bytes.
@@ -93,10 +91,10 @@ func (r *FS) fillLocked() {
 	if r.closed {
 		return
 	}
-	f, err := r.FS.Open(path.Join(r.dir, Name))
+	f, err := r.FS.Open(path.Join(r.dir, smallfile.Reserve))
 	if errors.Is(err, fs.ErrNotExist) {
 		r.held = 0
-		f, err = r.FS.Create(path.Join(r.dir, Name))
+		f, err = r.FS.Create(path.Join(r.dir, smallfile.Reserve))
 	}
 	if err == nil {
 		defer func() { _ = f.Close() }() // the file has no content
@@ -155,7 +153,7 @@ func (r *FS) give(name string, bytes int) bool {
 	if keep >= r.held || r.closed {
 		return false
 	}
-	f, err := r.FS.Open(path.Join(r.dir, Name))
+	f, err := r.FS.Open(path.Join(r.dir, smallfile.Reserve))
 	if err != nil {
 		return false
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -55,8 +56,6 @@ type Saver struct {
 //
 // Loading stops at the first unreadable block, which only makes the first reads slower.
 const (
-	savedKeys  = "keys.cache"
-	savedRows  = "rows.cache"
 	savedBlock = 8 << 10 // size in bytes at which a block is written
 	maxSaved   = 1 << 20 // maximum size of a block in bytes
 )
@@ -138,7 +137,7 @@ func (c *Saver) saveKeys() error {
 		v.Release() // only the names of the files are needed
 	}
 	left := atMost(c.Tuning.Get(tuning.KeysToSave))
-	return c.save(savedKeys, func(w *savedWriter) {
+	return c.save(smallfile.SavedKeys, func(w *savedWriter) {
 		c.Keys.EachKey(numbers, func(file uint64, h1, h2 int64, x cache.Entry) bool {
 			w.add(file, func(b []byte) []byte {
 				f := tables[file]
@@ -162,7 +161,7 @@ func (c *Saver) saveRows() error {
 		}
 	}
 	left := atMost(c.Tuning.Get(tuning.RowsToSave))
-	return c.save(savedRows, func(w *savedWriter) {
+	return c.save(smallfile.SavedRows, func(w *savedWriter) {
 		c.Rows.EachPage(func(number uint64, b []byte) bool {
 			id, ok := tables[number]
 			if !ok {
@@ -200,10 +199,10 @@ func (c *Saver) SaveAll() {
 // Load fills the caches that are configured to be saved.
 func (c *Saver) Load() {
 	if c.savesKeys() {
-		c.Root.Background.Report(c.loadSaved(savedKeys, (&keyLoader{c.Tables, map[schema.UUID]map[string]*sstable.Reader{}}).load), "loading the key cache")
+		c.Root.Background.Report(c.loadSaved(smallfile.SavedKeys, (&keyLoader{c.Tables, map[schema.UUID]map[string]*sstable.Reader{}}).load), "loading the key cache")
 	}
 	if c.savesRows() {
-		c.Root.Background.Report(c.loadSaved(savedRows, c.loadRows), "loading the row cache")
+		c.Root.Background.Report(c.loadSaved(smallfile.SavedRows, c.loadRows), "loading the row cache")
 	}
 }
 
