@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"slices"
 	"strings"
@@ -64,7 +65,7 @@ func (d *indexDisk) cost(work func()) (reads, bytes int64) {
 	return d.reads.Load() - reads, d.bytes.Load() - bytes
 }
 
-// rewriteAsFirstRelease takes all out of an index file's directory that the first release did not write.
+// rewriteAsFirstRelease takes all out of an index file's directory that the first release did not write, and adds its blobs of blocks.
 func rewriteAsFirstRelease(t *testing.T, disk vfs.FS, name string) {
 	b, err := vfs.ReadFile(disk, name, 1<<30)
 	if err != nil {
@@ -84,13 +85,25 @@ func rewriteAsFirstRelease(t *testing.T, disk vfs.FS, name string) {
 	for _, p := range d.Rows {
 		delete(p, "Tokens")
 	}
+	b = b[:at]
 	for _, parts := range d.Indexes {
 		for _, p := range parts {
+			var blobs [][2]int
+			if err := json.Unmarshal(p["Blobs"], &blobs); err != nil {
+				t.Fatal(err)
+			}
+			if p["Guide"] != nil && len(blobs) == 1 {
+				blocks := sai.BlocksOf(b[blobs[0][0]:][:blobs[0][1]])
+				b = append(b, make([]byte, -len(b)&63)...) // a blob begins at a multiple of 64
+				p["Blobs"] = fmt.Appendf(nil, "[[%d,%d],[%d,%d]]", blobs[0][0], blobs[0][1], len(b), len(blocks))
+				b = append(b, blocks...)
+			}
 			delete(p, "Guide")
 		}
 	}
 	text, err := json.Marshal(d)
-	b = slices.Concat(b[:at], text, footer)
+	order.PutUint64(footer, uint64(len(b)))
+	b = slices.Concat(b, text, footer)
 	if err = errors.Join(err, vfs.WriteFile(disk, name, order.AppendUint32(b, crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli))))); err != nil {
 		t.Fatal(err)
 	}

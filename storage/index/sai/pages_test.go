@@ -84,6 +84,8 @@ func TestGuide(t *testing.T) {
 	below := func(term []byte) int { n, _ := slices.BinarySearchFunc(terms, term, bytes.Compare); return n }
 	plain := p
 	plain.Guide = nil
+	stored := new(termReader).open(f, &p).terms.bytes(p.Blobs[0][0], int(p.Blobs[0][1]))[:p.Blobs[0][1]]
+	old := writeFile(t, nil, func(w *writer) { plain.Blobs = []blob{w.blob(stored), w.blob(BlocksOf(stored))} })
 	for range 500 {
 		low, high := draw(), draw()
 		for _, in := range []span{only(low), {low, after(high)}, {low: low}, {low, []byte{1}}, only([]byte{1}), {nil, after(high)}} {
@@ -91,8 +93,8 @@ func TestGuide(t *testing.T) {
 			if in.high != nil {
 				want = max(below(in.high)-below(in.low), 0)
 			}
-			for _, x := range []*part{&p, &plain} {
-				r := new(termReader).open(f, x)
+			for x, file := range map[*part]*File{&p: f, &plain: old} {
+				r := new(termReader).open(file, x)
 				if got := r.entries([]span{in}); got != want || want < 2000 && int(r.rows([]span{in}).GetCardinality()) != want {
 					t.Fatalf("%x to %x, with guide %v: %d entries, want %d", in.low, in.high, x == &p, got, want)
 				}

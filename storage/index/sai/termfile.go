@@ -13,14 +13,14 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// In an index file, each part of a term index has two blobs:
+// In an index file, each part of a term index has these blobs:
 //
 //	terms   the sorted terms, in blocks of blockTerms. A term begins with two lengths of half a byte each: the number of bytes that it
 //	        shares with the previous term in the block, and the number of its other bytes. A length of 15 means that a byte with the
 //	        real length follows. Then come the other bytes, and the ids of the term's rows.
 //	blocks  the offset of each block, and the number of entries before it. A last pair gives both numbers for the end of the terms.
 //
-// A search uses the blob of blocks only if the part has no search tree (guide). The blob is still written, because earlier versions need it.
+// Only versions up to 0.5.0 have written the blob of blocks. A search uses it only if the part has no search tree (guide).
 //
 // A term's row ids are relative to the first row of the part. They begin with a uvarint n. If n is even, the term has a single row, whose
 // id is n/2. If n is odd, the term has n/2 rows. The size of their ids in bytes follows, and then the ids, either as uvarints of
@@ -77,7 +77,7 @@ func (w *termWriter) flush() {
 		return cmp.Or(bytes.Compare(w.term(a), w.term(b)), cmp.Compare(a.id, b.id))
 	})
 	var out, last []byte
-	var blocks, ids []uint32
+	var ids []uint32
 	longest := 0
 	for _, e := range w.entries {
 		longest = max(longest, len(w.term(e)))
@@ -89,14 +89,14 @@ func (w *termWriter) flush() {
 			ids = append(ids, rest[0].id-p.First)
 		}
 		if n%blockTerms == 0 {
-			blocks, last = append(blocks, uint32(len(out)), uint32(p.Count)), nil
+			last = nil
 		}
 		guide.add(term, len(out), p.Count)
 		ids = slices.Compact(ids)
 		out, last = appendRows(appendSuffix(out, last, term), ids), term
 		p.Count += len(ids)
 	}
-	p.Blobs = []blob{w.blob(out), w.blob(bytesOf(append(blocks, uint32(len(out)), uint32(p.Count))))}
+	p.Blobs = []blob{w.blob(out)}
 	p.Guide = guide.finish(w.writer)
 	w.parts, w.arena, w.entries = append(w.parts, p), nil, nil
 }
