@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/immutable"
@@ -33,8 +32,7 @@ const (
 	// treat this kind as runWhole. That does no harm: they learn the right epoch, and they keep the data of tables that the record does
 	// not name.
 	runChanged
-	// runTruncation holds a table and the sequence number of a truncation. It appears only as the first record, and is never the last.
-	// Older releases skip this record because they do not expect its length. Later truncations are written by Run.encodeTruncation.
+	// runTruncation holds a table and the sequence number of a truncation. It does not change the Run of the previous record.
 	runTruncation
 )
 
@@ -67,7 +65,11 @@ func LastRun(fsys vfs.FS, dir string) (*Run, error) {
 	var run *Run
 	var last Truncation
 	for _, b := range records {
-		run, last = decodeRun(b, run), cmp.Or(decodeTruncation(b), last)
+		if t := decodeTruncation(b); t != (Truncation{}) {
+			last = t
+		} else {
+			run = decodeRun(b, run)
+		}
 	}
 	if run != nil {
 		run.Truncation = last
@@ -125,16 +127,9 @@ func (t Truncation) encode() []byte {
 	return binary.LittleEndian.AppendUint64(append([]byte{0, 0, runTruncation}, t.Table[:]...), t.Seq)
 }
 
-// encodeTruncation encodes a truncation so that older releases ignore it. A record of a new kind would make them forget the tables. So the
-// truncation is disguised as a record of the kind runChanged, in which each listed id toggles a table. The record lists the table's id
-// twice, and then the sequence number twice, padded to the size of an id. Each pair cancels out, so older releases see no change.
-func (r *Run) encodeTruncation(t Truncation) []byte {
-	var seq schema.UUID
-	binary.LittleEndian.PutUint64(seq[:], t.Seq)
-	return slices.Concat(r.encode(r), t.Table[:], t.Table[:], seq[:], seq[:])
-}
-
-// decodeTruncation returns the truncation in a journal record, or the zero value if the record has none.
+// decodeTruncation returns the truncation in a journal record, or the zero value if the record has none. Versions up to 0.5.0 have also
+// written a truncation as a record of the kind runChanged, with the table's id twice, and then twice the sequence number, padded to the
+// size of an id.
 func decodeTruncation(b []byte) Truncation {
 	const size = len(schema.UUID{})
 	in := row.Reader{B: b}
@@ -213,7 +208,7 @@ func (j *RunJournal) NoteTruncation(m *Manifest) error {
 	if j.truncation = t; j.run == nil {
 		return nil
 	}
-	if j.run.Tables.Len() > shortRun && !j.run.Flushed && j.append(j.run.encodeTruncation(t)) {
+	if j.run.Tables.Len() > shortRun && !j.run.Flushed && j.append(t.encode()) {
 		return nil
 	}
 	return j.rewrite()
