@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -127,8 +128,14 @@ func TestCatalog(t *testing.T) {
 	s.refuses("restore store HOST --merge --encrypt a.key", "the newer backup wednesday")
 
 	// Version 0.1.0 has written neither the catalog nor plain records of restores.
+	// Its encrypted record is recognized by its name.
 	s.must(os.RemoveAll(s.path("store/encrypted/catalog")))
-	s.must(os.RemoveAll(s.path("store/restores")))
+	records, err := filepath.Glob(s.path("store/restores/*.json"))
+	s.must(err)
+	keys, err := filepath.Glob(s.path("store/encrypted/key-*"))
+	s.must(err)
+	s.must(os.Rename(records[0], records[0]+".age"))
+	s.must(os.Rename(s.path("store/restores"), filepath.Join(keys[0], "restores")))
 	s.helenus("restore store HOST --once --encrypt node.key", "Nothing was changed", "time unknown")
 }
 

@@ -28,7 +28,8 @@ func restoreKeys(cluster string) []string {
 	return []string{path.Join(restoresFolder, cluster+".json"), path.Join(restoresFolder, cluster+".done.json")}
 }
 
-// recordPlaces returns where the records lie. A plain record outlasts a change of the key. Version 0.1.0 knows only the encrypted one.
+// recordPlaces returns where the records lie. Records are written in plain, so that they outlast a change of the key.
+// Version 0.1.0 has encrypted them.
 func recordPlaces(s Store) []Store {
 	if whole, key := wholeStore(s); key != "" {
 		return []Store{whole, s}
@@ -44,22 +45,21 @@ func recordOf(ctx context.Context, s Store, cluster string) (r restoreRecord, er
 				return r, err
 			}
 		}
+		if r.Backup != "" {
+			break
+		}
 	}
 	return r, nil
 }
 
 func (r restoreRecord) write(ctx context.Context, s Store, cluster string) error {
 	keys := restoreKeys(cluster)
-	for _, place := range recordPlaces(s) {
-		err := putJSON(ctx, place, keys[0], r)
-		if r.Done && errors.Is(err, objectstore.ErrRefused) {
-			err = putJSON(ctx, place, keys[1], r)
-		}
-		if err != nil {
-			return err
-		}
+	whole, _ := wholeStore(s)
+	err := putJSON(ctx, whole, keys[0], r)
+	if r.Done && errors.Is(err, objectstore.ErrRefused) {
+		err = putJSON(ctx, whole, keys[1], r)
 	}
-	return nil
+	return err
 }
 
 // isKnown reports whether a cluster without a readable record has written backups into the store with any key, or was restored by version
