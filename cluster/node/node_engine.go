@@ -54,12 +54,17 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	} else {
 		n.clock.SetKeepsMarks()
 	}
+	n.Tables.FoundChanged(n.changedTables(last, &stats))
+	return n.startWork(&stats)
+}
+
+// changedTables returns the tables whose rows may have been replaced or lost since the node's previous run.
+func (n *Node) changedTables(last *manifest.Run, stats *storage.Stats) []*schema.Table {
 	replaces := last == nil && n.opts.peers().Replace.IsValid()
 	if replaces || n.opts.Storage.Restored || n.opts.Rewind != nil || stats.LogLost || len(stats.Replaced)+len(stats.Overwritten) > 0 {
-		n.Tables.FoundChanged(n.engine.Tables())
+		return n.engine.Tables()
 	}
-	n.Tables.FoundChanged(stats.Taken)
-	return n.startWork(&stats)
+	return stats.Taken
 }
 
 // openStorage opens the storage engine and replays its commit log. The parameter "last" describes the node's previous run, or is nil.
@@ -101,6 +106,8 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats
 	n.retention.SavePinsIn(n.events)
 	n.engine.SetHooks(n.engineHooks())
 	if stats, err = n.replay(last); err == nil {
+		// A full disk must not stop the start. The record matters only if the node is killed before it has called FoundChanged.
+		_, _ = n.events.BeginChange(n.life, n.changedTables(last, &stats)...)
 		err = n.disks.rememberStandIns()
 	}
 	if err == nil && (o.Restored || len(stats.Replaced)+len(stats.Overwritten) > 0) {

@@ -15,4 +15,7 @@ var viewBugs = []bug{
 		guardTests, "TestRestoreWakesItsRepair"},
 	{"follow-up: a kill loses the check of a view", "cluster/tables/tableops/followup.go", "ops.opts.ViewChecks.Suspect(v)", "",
 		guardTests, "TestFollowUpsSurviveKills"},
+	{"follow-up: a kill forgets a scrub", "cluster/tables/tableops/scrub.go", "defer ops.beginChange(ctx, t)()", "", guardTests, "TestFollowUpsSurviveKills"},
+	{"follow-up: a kill forgets a replay", "cluster/tables/tableops/import.go", "ops.beginChange(ctx, ops.opts.Engine.Tables()...)", "ops.beginChange(ctx)",
+		guardTests, "TestFollowUpsSurviveKills"},
 }

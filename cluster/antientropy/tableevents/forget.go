@@ -16,7 +16,7 @@ const (
 
 // aboutRows lists the kinds of records that describe the rows of a table, and so end with those rows.
 var aboutRows = []Kind{
-	pinned, purgeMark, restored, Imported, ImportSorted, ImportRepaired,
+	pinned, purgeMark, restored, Imported, ImportSorted, ImportRepaired, changeBegun, changeEnded,
 	ViewSuspected, ViewDoubted, ViewChecked, ViewAgreed, ViewDiffered, ViewRebuilt,
 }
 

@@ -35,6 +35,9 @@ const (
 	// ImportRepaired is the time of the latest import that this node has followed up with a repair. Only tables with views get that
 	// repair.
 	ImportRepaired Kind = "import repaired"
+	// changeBegun is the time of the last call of Log.BeginChange for a table. changeEnded is that of the latest call whose change has ended.
+	changeBegun Kind = "change begun"
+	changeEnded Kind = "change ended"
 	// ViewSuspected is the time at which rows of a materialized view or of its table last came or went outside of writes.
 	ViewSuspected Kind = "view suspected"
 	// ViewDoubted is the time at which this node last wrote an update that may have left a view wrong.

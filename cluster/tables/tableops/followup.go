@@ -35,6 +35,9 @@ const (
 //
 // Before the engine makes imported files live, its hook records tableevents.Imported, and marks the table's views as not built. So after a
 // kill at any step, the next start builds the views, distrusts all rows, and does the steps of "restarted", which skip what is done.
+//
+// A scrub, a replay and a start that finds a changed folder call tableevents.Log.BeginChange instead. After a kill at any of their steps,
+// the next start does the steps of "foundChanged".
 var followUps = map[cause][]step{
 	imported: {distrustRows, dropForeignRows, refillViews, repairNow, checkViews},
 	// A restore sends each node only the rows of its own ranges.
@@ -80,7 +83,11 @@ var (
 	}}
 	checkUncheckedViews = step{"check unchecked views", func(ops *Service, _ context.Context, t *schema.Table) (string, error) {
 		known := ops.opts.Events.Records()
-		for _, v := range t.Views {
+		views := t.Views
+		if t.View != nil {
+			views = []*schema.Table{t}
+		}
+		for _, v := range views {
 			if known.Millis(tableevents.Imported, t.ID) > max(known.Millis(tableevents.ViewSuspected, v.ID), known.Millis(tableevents.ViewChecked, v.ID)) {
 				ops.opts.ViewChecks.Suspect(v)
 			}
@@ -124,8 +131,31 @@ func (ops *Service) followAll(c cause, tables []*schema.Table) {
 	}
 }
 
-// FoundChanged is called by a start that finds rows of the tables replaced or lost.
-func (ops *Service) FoundChanged(tables []*schema.Table) { ops.followAll(foundChanged, tables) }
+// beginChange must be called before a scrub or a replay changes rows. The caller calls the result once it has followed up on the change.
+// Errors are only logged, because a full disk must not stop a recovery.
+func (ops *Service) beginChange(ctx context.Context, tables ...*schema.Table) (end func()) {
+	begun, err := ops.opts.Events.BeginChange(ctx, tables...)
+	if err != nil {
+		ops.opts.Log.Warn("Cannot record a change of rows. If the node is killed now, run nodetool checkviews", slog.Any("reason", err))
+	}
+	return func() {
+		_ = ops.opts.Events.EndChange(begun, tables...) // without the record, the next start only repeats a check
+	}
+}
+
+// FoundChanged is called by each start, with the tables whose rows it has found replaced or lost. It also follows up on the changes that
+// a kill has interrupted.
+func (ops *Service) FoundChanged(found []*schema.Table) {
+	isFound := map[schema.UUID]bool{}
+	for _, t := range found {
+		isFound[t.ID] = true
+	}
+	tables := sliceutil.Filter(ops.opts.Engine.Tables(), func(t *schema.Table) bool { return isFound[t.ID] || ops.opts.Events.UnendedChange(t.ID) > 0 })
+	ops.followAll(foundChanged, tables)
+	for _, t := range tables {
+		_ = ops.opts.Events.EndChange(ops.opts.Events.UnendedChange(t.ID), t) // without the record, the next start only repeats a check
+	}
+}
 
 func (ops *Service) queueRepair(t *schema.Table) {
 	ops.unrepaired.Store(t.ID, true)

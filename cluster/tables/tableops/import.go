@@ -27,11 +27,16 @@ import (
 // returned.
 func (ops *Service) RestoreLog(ctx context.Context, goal archive.Point, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
 	events := tableevents.Archived{Log: ops.opts.Events}
+	end := ops.beginChange(ctx, ops.opts.Engine.Tables()...)
 	stats, err := ops.opts.Engine.Restore(ctx, goal, events, segments)
-	if err == nil && stats.Mutations > 0 {
+	if err != nil { // some writes may have been applied, so the change stays unended
+		return stats, err
+	}
+	if stats.Mutations > 0 {
 		err = events.TakeOver(ctx)
 		ops.followAll(logReplayed, ops.opts.Engine.Tables())
 	}
+	end()
 	return stats, err
 }
 

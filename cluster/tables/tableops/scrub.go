@@ -120,6 +120,7 @@ func (ops *Service) beginScrub(ctx context.Context, a operations.ScrubArguments,
 
 func (ops *Service) scrubTable(ctx context.Context, m *compaction.Manager, t *schema.Table, jobs int) ([]compaction.Damage, error) {
 	defer ops.opts.Salvager.LeaveAlone(t)()
+	defer ops.beginChange(ctx, t)()
 	found, err := m.Scrub(ctx, t.ID, jobs)
 	for _, d := range found {
 		ops.opts.Log.Warn("A scrub has left out damaged partitions", slog.String("keyspace", t.Keyspace), slog.String("table", t.Name),
