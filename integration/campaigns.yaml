@@ -290,7 +290,7 @@ campaigns:
     takes: hours
     schedule: nightly
     seeds: 500
-    env: OLDER=${OLDER:-1e454242} # release 0.4.0
+    env: OLDER=${OLDER:-d1c19746} # release 0.5.0
     run: |
       $MAKE --no-print-directory ".cache/helenus-$OLDER"
       $GO -C integration run ./badweek -old "$PWD/.cache/helenus-$OLDER" -upgrade
@@ -310,7 +310,7 @@ campaigns:
     takes: half an hour
     schedule: nightly
     make: build
-    env: RELEASED=${RELEASED:-1e454242} # release 0.4.0
+    env: RELEASED=${RELEASED:-d1c19746} # release 0.5.0
     run: |
       $MAKE --no-print-directory ".cache/helenus-$RELEASED"
       mkdir -p ".cache/manual-$RELEASED"
@@ -638,7 +638,7 @@ campaigns:
     takes: half an hour
     schedule: nightly
     root: true
-    env: EARLIER_CHART=${EARLIER_CHART:-1e454242} # release 0.4.0, whose chart is upgraded
+    env: EARLIER_CHART=${EARLIER_CHART:-d1c19746} # release 0.5.0, whose chart is upgraded
     run: |
       $MAKE --no-print-directory "$KUBE/helm" release RELEASE=.cache/image TARGETS="linux/$($GO env GOARCH)"
       mkdir -p .cache/earlier
@@ -675,35 +675,35 @@ benchmarks:
     run: $GO -C integration run ./bench -durable -seconds 3 $BENCHFLAGS "$HELENUS_BIN"
 
   - name: paired
-    shows: This version runs beside 0.4.0 in paired rounds, on one node and on three.
+    shows: This version runs beside 0.5.0 in paired rounds, on one node and on three.
     needs: git
     takes: minutes
-    make: build .cache/helenus-1e454242
-    env: HELENUS_COMMITLOG_SYNC=periodic # the default of 0.4.0
+    make: build .cache/helenus-d1c19746
+    env: HELENUS_COMMITLOG_SYNC=periodic # waits for the disk would hide the processor's time
     run: |
       for ring in false true; do
-        $GO -C integration run ./bench -paired "$PWD/.cache/helenus-1e454242" -ring=$ring -rounds 11 -seconds 1 $BENCHFLAGS "$HELENUS_BIN"
+        $GO -C integration run ./bench -paired "$PWD/.cache/helenus-d1c19746" -ring=$ring -rounds 11 -seconds 1 $BENCHFLAGS "$HELENUS_BIN"
       done
 
   - name: light
-    shows: This version and 0.4.0 get 200 requests a second, on one node and on three, with synced writes and without.
+    shows: This version and 0.5.0 get 200 requests a second, on one node and on three, with synced writes and without.
     needs: git, Linux
     takes: minutes
-    make: build .cache/helenus-1e454242
+    make: build .cache/helenus-d1c19746
     run: |
       for sync in batch periodic; do
         for ring in false true; do
           echo "commitlog_sync: $sync, three nodes: $ring"
-          HELENUS_COMMITLOG_SYNC=$sync $GO -C integration run ./bench -paired "$PWD/.cache/helenus-1e454242" -light 200 -ring=$ring -rounds 5 -seconds 1 $BENCHFLAGS "$HELENUS_BIN"
+          HELENUS_COMMITLOG_SYNC=$sync $GO -C integration run ./bench -paired "$PWD/.cache/helenus-d1c19746" -light 200 -ring=$ring -rounds 5 -seconds 1 $BENCHFLAGS "$HELENUS_BIN"
         done
       done
 
   - name: rewrites
-    shows: This version, 0.4.0 and Cassandra compact the same SSTables. Flushes, streams, cleanups and repairs run beside 0.4.0.
+    shows: This version, 0.5.0 and Cassandra compact the same SSTables. Flushes, streams, cleanups and repairs run beside 0.5.0.
     needs: git, Java and Maven
     takes: 10 minutes
-    make: build .cache/helenus-1e454242
-    run: $GO -C integration run ./bench -rewrites "$PWD/.cache/helenus-1e454242" -rows 500000 $BENCHFLAGS "$HELENUS_BIN"
+    make: build .cache/helenus-d1c19746
+    run: $GO -C integration run ./bench -rewrites "$PWD/.cache/helenus-d1c19746" -rows 500000 $BENCHFLAGS "$HELENUS_BIN"
 
   - name: whole
     shows: Helenus and Cassandra replay a commit log, add a third node and run a full repair, at two sizes a factor of ten apart.
@@ -741,8 +741,8 @@ benchmarks:
     shows: Three nodes serve a fixed rate through a compaction, a repair and a backup, with ten times the data that their caches hold.
     needs: Linux, git, Java and Maven
     takes: 70 minutes
-    make: build .cache/helenus-1e454242
-    run: $GO -C integration run ./bench -upkeep 20m -rate 1000 -caches 64 -before "$PWD/.cache/helenus-1e454242" $BENCHFLAGS "$HELENUS_BIN"
+    make: build .cache/helenus-d1c19746
+    run: $GO -C integration run ./bench -upkeep 20m -rate 1000 -caches 64 -before "$PWD/.cache/helenus-d1c19746" $BENCHFLAGS "$HELENUS_BIN"
 
   - name: serial
     shows: A request has time that only one core can spend, on one node and on three. One connection runs on one core and on two.
@@ -805,12 +805,12 @@ benchmarks:
     run: for nodes in 1 3; do $GO -C integration run ./bench -transfers $nodes -seconds 5 -warmup $((30 + 30 * nodes)) $BENCHFLAGS "$HELENUS_BIN"; done
 
   - name: grow
-    shows: A ring doubles beside one of 0.4.0, a ring with 2 GiB gains a node beside one of Cassandra, and a stream has its speed measured.
+    shows: A ring doubles beside one of 0.5.0, a ring with 2 GiB gains a node beside one of Cassandra, and a stream has its speed measured.
     needs: git, Java and Maven
     takes: minutes
-    make: build .cache/helenus-1e454242
+    make: build .cache/helenus-d1c19746
     run: |
-      $GO -C integration run ./bench -grow 192 -double "$PWD/.cache/helenus-1e454242" "$HELENUS_BIN"
+      $GO -C integration run ./bench -grow 192 -double "$PWD/.cache/helenus-d1c19746" "$HELENUS_BIN"
       $GO -C integration run ./bench -grow 2048 "$HELENUS_BIN"
       $GO test ./cluster/topology/stream -run '^$' -bench Pull -benchtime 3x
 
