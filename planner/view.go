@@ -61,8 +61,8 @@ func (s *scope) viewTerms(where []ast.Relation) ([]schema.ViewTerm, error) {
 	}
 	var compared []ast.Relation
 	for _, r := range where {
-		// Refuse the operators that the dialect 6.0 adds, because nodes that run older versions of Helenus could not apply them to the
-		// rows of a view.
+		// Refuse the operators that the dialect 6.0 adds. Every replica must apply them to the rows of a view, and no data format
+		// promises that.
 		if r.Op >= ast.NotIN || r.Op == ast.Like && s.env.Dialect == cql.Dialect6 {
 			return nil, cql.Invalidf("Helenus does not allow %s in the WHERE clause of a materialized view", r.Op)
 		}

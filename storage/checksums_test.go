@@ -46,13 +46,13 @@ func TestChecksumsOfSSTable(t *testing.T) {
 		disk := sound.KillClone()
 		r, err := sstable.Open(disk, dir, d)
 		must(err)
-		must(errors.Join(r.Verify(), r.Send(discard, false)))
+		must(errors.Join(r.Verify(), r.Send(discard)))
 		b := read(d, component)
 		f, err := disk.Open(path.Join(dir, d.File(component)))
 		must(err)
 		_, err = f.WriteAt([]byte{b[len(b)-1] ^ 1}, int64(len(b)-1))
 		must(errors.Join(err, f.Close()))
-		if verified, sent := r.Verify(), r.Send(discard, false); !errors.Is(verified, sstable.ErrCorrupt) || !errors.Is(sent, sstable.ErrCorrupt) {
+		if verified, sent := r.Verify(), r.Send(discard); !errors.Is(verified, sstable.ErrCorrupt) || !errors.Is(sent, sstable.ErrCorrupt) {
 			t.Errorf("%s is damaged; Verify: %v; Send: %v", component, verified, sent)
 		}
 		r.Close()

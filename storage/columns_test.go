@@ -33,7 +33,7 @@ func TestStreamsByColumn(t *testing.T) {
 			t.Fatal(o, err)
 		}
 		fs, d := vfs.NewMem(), o.Parts[0].Descriptor
-		err = errors.Join(fs.MkdirAll("/in"), o.Send(0, false, func(component string, offset int64, b []byte) error {
+		err = errors.Join(fs.MkdirAll("/in"), o.Send(0, func(component string, offset int64, b []byte) error {
 			if offset > 0 {
 				return nil
 			}

@@ -144,7 +144,7 @@ func (s *scene) receive() error {
 	for _, d := range found {
 		r, err := sstable.Open(s.mem, otherHost, d)
 		errorsOf(s.t, err)
-		keep, err := in.Receive(transfer.Part{Written: manifest.Written{Descriptor: d}}, func(sink sstable.Sink) error { return r.Send(sink, false) })
+		keep, err := in.Receive(transfer.Part{Written: manifest.Written{Descriptor: d}}, func(sink sstable.Sink) error { return r.Send(sink) })
 		if r.Close(); err == nil {
 			err = keep(s.t.Context())
 		}

@@ -53,7 +53,7 @@ func TestLongReadersLetGo(t *testing.T) {
 			at := func(i int) token.Token { return token.Murmur3{}.Token(int32Value(keys[i])) }
 			o, err := e.transfers.Outgoing(t.Context(), table.ID, token.Ranges{{Start: at(11), End: at(15)}}, true)
 			errorsOf(t, err)
-			return func() { errorsOf(t, o.Send(0, false, func(string, int64, []byte) error { return nil })) }, o.Release
+			return func() { errorsOf(t, o.Send(0, func(string, int64, []byte) error { return nil })) }, o.Release
 		}},
 		"verification": {4, func(e *Engine) (step, end func()) {
 			live, err := e.Live(table.ID)

@@ -230,7 +230,7 @@ func TestMaintenanceSparesFileCache(t *testing.T) {
 		return func(q *quietTable) {
 			out := q.outgoing(whole)
 			for i := range out.Parts {
-				q.must(out.Send(i, false, func(string, int64, []byte) error { return nil }))
+				q.must(out.Send(i, func(string, int64, []byte) error { return nil }))
 			}
 		}
 	}
@@ -273,7 +273,7 @@ func TestReceivedSSTablesAreNotCached(t *testing.T) {
 	q.must(err)
 	defer in.Close()
 	out := q.outgoing(true)
-	keep, err := in.Receive(out.Parts[0], func(sink sstable.Sink) error { return out.Send(0, false, sink) })
+	keep, err := in.Receive(out.Parts[0], func(sink sstable.Sink) error { return out.Send(0, sink) })
 	q.must(err)
 	q.must(errors.Join(keep(t.Context()), in.Commit(t.Context())))
 	if share := q.cached(); share > 0.02 || q.disk.mostUnsent > 3<<20 {

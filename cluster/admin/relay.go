@@ -40,11 +40,8 @@ type Peers interface {
 	DialAdmin(host string) (net.Conn, error)
 }
 
-// These errors say why a request was not relayed.
-var (
-	ErrNodeDown    = operations.Failed("the node is down")
-	ErrEarlierNode = operations.Unsupported("the node runs an earlier version, which takes no relayed calls")
-)
+// ErrNodeDown says why a request was not relayed.
+var ErrNodeDown = operations.Failed("the node is down")
 
 // cutTarget splits a path that begins with RelayPath into the target's host id and the path on the target. For any other path the id is "".
 func cutTarget(path string) (host, rest string) {

@@ -129,7 +129,6 @@ func (a *admission) finish(ctx context.Context, n *node.Node, beforeWait func() 
 
 // askForLogins returns the settings of the members that serve clients, or else those that the stored roles show.
 func askForLogins(ctx context.Context, n *node.Node) ([]map[string]string, error) {
-	// Members of version 0.4.0 tell their settings only to another member.
 	if members := n.Inspector.SettingsOfOthers(ctx); len(members) > 0 {
 		return members, nil
 	}

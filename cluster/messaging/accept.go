@@ -169,7 +169,7 @@ func (m *Messenger) judge(c net.Conn, h *hello, version uint8) (member bool, err
 	}
 	switch {
 	case h.max < minVersion:
-		return false, &refusal{wrongVersion, fmt.Sprintf("node %v runs Helenus 0.3.0 or earlier: %s", h.addr, upgradeStep)}
+		return false, &refusal{wrongVersion, fmt.Sprintf("node %v runs Helenus 0.4.0 or earlier: %s", h.addr, upgradeStep)}
 	case version == 0:
 		return false, &refusal{wrongVersion, fmt.Sprintf("node %v is more than one release ahead: upgrade by one release at a time", h.addr)}
 	case !strange && h.cluster != ours.cluster:

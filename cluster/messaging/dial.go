@@ -82,8 +82,6 @@ func (m *Messenger) sendHello(c net.Conn, to netip.AddrPort, lane Lane) (*link, 
 		return nil, fmt.Errorf("the node refuses this one: %v", w.verdict)
 	case w.version < minVersion || w.version > Version:
 		return nil, fmt.Errorf("the node speaks version %d", w.version)
-	case lane == adminLane && w.version < Version:
-		return nil, ErrEarlierVersion
 	case lane == adminLane && w.admin != adminOpen:
 		return nil, errAdminClosed
 	}

@@ -11,14 +11,14 @@ import (
 // These are the versions of the protocol that this program speaks. A connection uses the highest that both sides know. A rolling upgrade is
 // offered only from the release before, so each release raises both numbers.
 const (
-	// minVersion is the protocol of release 0.4.0.
-	minVersion = 5
-	// Version adds rankings by more than 256 words, the verb ViewCheck, and the lane to the admin endpoint.
-	Version = 6
+	// minVersion is the protocol of release 0.5.0.
+	minVersion = 6
+	// Version has the same messages as version 6. It lets the next release tell this one from 0.5.0.
+	Version = 7
 )
 
 // upgradeStep tells the operator what to do about a peer whose protocol is below minVersion.
-const upgradeStep = "upgrade all nodes to Helenus 0.4.0 before any node gets a later version"
+const upgradeStep = "upgrade all nodes to Helenus 0.5.0, one release at a time, before any node gets a later version"
 
 // magic begins a handshake in both directions.
 const magic = "HLNS"
@@ -41,7 +41,7 @@ type hello struct {
 // These are the flags of a hello.
 const (
 	flagCompress = 1 << iota
-	// flagAdmin turns streamLane into adminLane. Version 0.4.0 ignores the flag, and answers without welcome.admin.
+	// flagAdmin turns streamLane into adminLane.
 	flagAdmin
 )
 
@@ -156,7 +156,7 @@ func (v verdict) String() string {
 	case wrongCluster:
 		return "it is of another cluster"
 	case wrongVersion:
-		return "the two nodes are more than one release apart; if it runs 0.3.0 or earlier, " + upgradeStep
+		return "the two nodes are more than one release apart; if it runs 0.4.0 or earlier, " + upgradeStep
 	case refusedHost:
 		return "the host or its address is refused"
 	case notSecure:

@@ -30,7 +30,7 @@ const (
 	tagged = 0x10
 	// costed marks a request that asks for its cost, and a reply whose header includes that cost.
 	costed = 0x20
-	// The bit 0x40 is ignored in a request, because release 0.4.0 sets it on most writes.
+	// The bit 0x40 is unused, and is ignored in a request.
 	// repeats marks a header that leaves out the size, the verb and the epoch, because the previous message has the same.
 	repeats = 0x80
 )

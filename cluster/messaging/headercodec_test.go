@@ -38,7 +38,7 @@ func TestHeaderBytes(t *testing.T) {
 	}
 }
 
-// TestUnusedFlag parses a write as release 0.4.0 sends it, with the bit 0x40.
+// TestUnusedFlag parses a write with the bit 0x40, which has no meaning.
 func TestUnusedFlag(t *testing.T) {
 	in := []byte{0x44, 0x82, 0x01, 0x28, 0x07, 0x06, 0x04, 0xc8, 0x01}
 	want := header{answer: true, verb: Write, size: 130, id: 3<<slotBits | 2, epoch: 7, budget: 100 * time.Microsecond}

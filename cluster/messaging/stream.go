@@ -22,9 +22,6 @@ const (
 	adminClosed
 )
 
-// ErrEarlierVersion says that a peer does not know the connections of DialAdmin.
-var ErrEarlierVersion = errors.New("the node runs an earlier version")
-
 var errAdminClosed = errors.New("it is starting, or its admin endpoint is off")
 
 // HandleStreams sets the function f, which must serve a stream connection and then close the connection. Call HandleStreams before Start.

@@ -69,10 +69,8 @@ type discovery struct {
 	// NamedSeeds comes together with Complete, and holds the result of Options.NamedSeeds. It is nil if that is unknown.
 	NamedSeeds []netip.AddrPort `json:"named_seeds,omitzero"`
 	// Logins comes together with Complete, and holds the result of Admission.Logins. It is nil from version 0.4.0 and earlier.
-	Logins map[string]string `json:"logins,omitzero"`
-	// Moves is always set. Release 0.4.0 moves no data beside a node that leaves it out.
-	Moves      bool   `json:"moves,omitempty"`
-	Generation uint64 `json:"generation,omitempty"`
+	Logins     map[string]string `json:"logins,omitzero"`
+	Generation uint64            `json:"generation,omitempty"`
 	// Format is the newest storage format that the node supports. Releases whose format is 2 or lower do not set it.
 	Format format.Version `json:"format,omitempty"`
 
@@ -123,7 +121,7 @@ func (m *Machine) place() place { return place{m.opts.Self.Node.Internode, m.opt
 // This method returns this node's answer to a Discover request, without the fields Seen, Twin, HasData, Complete, NamedSeeds and
 // Logins. The parameter "members" is the checksum that the requesting node sent in card.Members, or 0.
 func (m *Machine) describe(members uint64) *discovery {
-	d := &discovery{Host: m.disk.host, Moves: true, Format: format.Newest}
+	d := &discovery{Host: m.disk.host, Format: format.Newest}
 	if m.state == nil {
 		d.Claim = m.claim()
 		return d

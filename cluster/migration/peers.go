@@ -58,8 +58,6 @@ const (
 	askClock = "clock"
 	// askSent asks how many requests the node has sent to the origin. The node answers once its running writes have ended.
 	askSent = "sent"
-	// A node that runs an older version does not know askIdle, askRetry or askForget.
-	//
 	// askIdle is answered when the node no longer copies, reconciles or imports rows.
 	askIdle = "idle"
 	// askRetry makes the node retry at once the work that has stopped on an error which needs the operator.
@@ -74,7 +72,7 @@ type answer struct {
 	Connections []netip.AddrPort         `json:"connections,omitempty"`
 	Login       operations.OriginLogin   `json:"login,omitzero"`
 	Sent        origin.Sent              `json:"sent,omitzero"`
-	// Run is a random number that identifies the node's process. It is 0 if the node runs an older version, which records no flaws.
+	// Run is a random number that identifies the node's process. Release 0.5.0 takes a node without it for one that records no flaws.
 	Run uint64 `json:"run,omitempty"`
 }
 

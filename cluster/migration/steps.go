@@ -25,7 +25,6 @@ func (s *Service) Step(ctx context.Context, a operations.MigrationStep) (res ope
 	if len(a.Tables) > 0 && !a.FromSnapshots {
 		return res, operations.Argument("--table needs --from-snapshots")
 	}
-	res.Audited = a.Step == "switch"
 	switch a.Step {
 	case "check":
 		_, res.Notes, err = s.check(ctx, &a)

@@ -138,8 +138,7 @@ func (r *run) emptyTables(ctx context.Context, state *metadata.State) {
 		return
 	}
 	persist(ctx, &r.working, func() error {
-		nodes, err := r.askAll(ctx, question{Ask: askIdle})
-		if err != nil {
+		if _, err := r.askAll(ctx, question{Ask: askIdle}); err != nil {
 			return err
 		}
 		// Wait before truncating, because a write that the origin received before its own truncation may still be on its way to this
@@ -158,13 +157,13 @@ func (r *run) emptyTables(ctx context.Context, state *metadata.State) {
 				return fmt.Errorf("truncate %s: %w", nameOf(t), err)
 			}
 		}
-		return r.endEmptying(ctx, m, tables, sliceutil.All(nodes, func(a answer) bool { return a.Run != 0 }))
+		return r.endEmptying(ctx, m, tables)
 	})
 }
 
 // endEmptying records that the tables of m.Emptying are empty, and asks for snapshots if the copy needs them. The log entry that names the
-// snapshots also holds a census, so that every later write of another client is noticed. "auditing" says that all nodes record flaws.
-func (r *run) endEmptying(ctx context.Context, m *metadata.Migration, tables []*schema.Table, auditing bool) (err error) {
+// snapshots also holds a census, so that every later write of another client is noticed.
+func (r *run) endEmptying(ctx context.Context, m *metadata.Migration, tables []*schema.Table) (err error) {
 	var tag string
 	if m.Snapshots != nil {
 		if tag, err = r.newTag(ctx); err != nil {
@@ -181,7 +180,7 @@ func (r *run) endEmptying(ctx context.Context, m *metadata.Migration, tables []*
 			delete(next.Flaws, nameOf(t))
 		}
 		if next.Snapshots != nil {
-			next.Audited = auditing && (next.Audited || len(tables) == len(tablesOf(r.node.Schema(), next.Keyspaces)))
+			next.Audited = next.Audited || len(tables) == len(tablesOf(r.node.Schema(), next.Keyspaces))
 			next.Baseline = census
 			r.askForSnapshots(next, tag)
 		}

@@ -42,7 +42,6 @@ var _ interface {
 	exec.Router
 	exec.Splitter
 	exec.UnsyncedWriter
-	exec.Peers
 } = (*Backend)(nil)
 
 // stamps gives statements their timestamps, time UUIDs and tokens.

@@ -91,9 +91,6 @@ type MigrationResult struct {
 	Shipment *Shipment `json:"shipment,omitempty"`
 	// Complete is the answer to the step "sent". It says that all nodes of the Cassandra cluster have now sent their SSTables.
 	Complete bool `json:"complete,omitempty"`
-	// Audited is part of the answer to the step "switch". It says that Notes has a warning for each table that is not known to be exact. The
-	// tool of release 0.4.0 warns without it.
-	Audited bool `json:"audited,omitempty"`
 }
 
 // MigrationProgress is the progress of one node in a migration. It contains no keys or values of rows.

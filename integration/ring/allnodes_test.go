@@ -15,7 +15,8 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// TestAllNodesBesideEarlier commands six processes in three racks under load, of which the last still runs an earlier release.
+// TestAllNodesBesideEarlier commands six processes in three racks under load, of which the last still runs the release before.
+// Each version must relay the commands to the other.
 func TestAllNodesBesideEarlier(t *testing.T) {
 	earlier := os.Getenv("EARLIER_BIN")
 	if earlier == "" {
@@ -56,20 +57,14 @@ func TestAllNodesBesideEarlier(t *testing.T) {
 		}
 		t.Logf("%d writes and reads", k)
 	})
-	expect := func(node int, command string, code, succeeded int, text string) {
-		t.Helper()
-		cmd, err := start.Command(strings.Fields("nodetool -h " + r.Host(node) + " --all-nodes " + command)...)
-		must(err)
-		out, _ := cmd.CombinedOutput() // the exit code is checked
-		t.Logf("%s\n%s", command, out)
-		if cmd.ProcessState.ExitCode() != code || strings.Count(string(out), "  ok") != succeeded || !strings.Contains(string(out), text) {
-			t.Errorf("%s exits with %d", command, cmd.ProcessState.ExitCode())
+	for _, relay := range []int{0, 5} {
+		for _, command := range []string{"version", "flush", "snapshot", "compact", "cleanup", "verify -f"} {
+			cmd, err := start.Command(strings.Fields("nodetool -h " + r.Host(relay) + " --all-nodes " + command)...)
+			must(err)
+			out, err := cmd.CombinedOutput()
+			if err != nil || strings.Count(string(out), "  ok") != len(r.Nodes) {
+				t.Errorf("%s through %s: %v\n%s", command, r.Host(relay), err, out)
+			}
 		}
-	}
-	expect(5, "flush", 2, 0, "call a node that is upgraded")
-	expect(0, "flush", 2, 0, "failed: the node runs an earlier version")
-	expect(0, "version", 2, 5, "failed: the node runs an earlier version")
-	for _, command := range []string{"flush", "snapshot", "compact", "cleanup", "verify -f"} {
-		expect(0, "--skip-down "+command, 0, 5, "--nodes "+r.Host(5)+"\n")
 	}
 }

@@ -25,8 +25,6 @@ type Options struct {
 	PageSize int
 	// PagingState continues after an earlier page; nil starts at the beginning.
 	PagingState []byte
-	// Peers is nil if there are no other nodes.
-	Peers Peers
 	// Timestamp is the default timestamp of writes in microseconds, if HasTimestamp is set.
 	Timestamp    int64
 	HasTimestamp bool
@@ -68,12 +66,6 @@ type Deadline interface {
 	PageTimeout() error
 	// PassShare notes that the read has made progress by a share of tombstones.
 	PassShare()
-}
-
-// Peers reports what the other nodes support, which may run older versions of Helenus.
-type Peers interface {
-	// AreUpgraded reports whether no other node runs the release before, which ranks by at most schema.MaxSearchTerms words.
-	AreUpgraded() bool
 }
 
 // KeySampler learns the partition key of a statement that reads or writes one partition. The key is valid only during the call.

@@ -50,10 +50,6 @@ func (s *selecting) search(warnings *[]string) error {
 		if err != nil {
 			return err
 		}
-		if w := asked.Words; w != nil && len(w.List) > schema.MaxSearchTerms && s.opts.Peers != nil && !s.opts.Peers.AreUpgraded() {
-			w.List = w.List[:schema.MaxSearchTerms]
-			*warnings = append(*warnings, fmt.Sprintf("BM25 uses at most %d different words while a node runs an earlier version", len(w.List)))
-		}
 		s.lists = append(s.lists, rankedList{Ranking: n, asked: asked, depth: depth})
 	}
 	var err error

@@ -280,7 +280,7 @@ func (k *call) options(p *wire.QueryParams) {
 	k.opts = exec.Options{
 		Consistency: p.Consistency, Serial: p.SerialConsistency, PageSize: int(p.PageSize), PagingState: p.PagingState,
 		Timestamp: p.Timestamp, HasTimestamp: p.Has(wire.FlagTimestamp), Now: now.UnixMicro(), FixedNow: p.Has(wire.FlagNow), ReadLimits: k.h.o.ReadLimits,
-		Peers: k.h.peers, Deadline: k, Effect: &k.r.Effect, Unsynced: &k.unsynced,
+		Deadline: k, Effect: &k.r.Effect, Unsynced: &k.unsynced,
 	}
 }
 

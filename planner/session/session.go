@@ -117,7 +117,6 @@ type Handler struct {
 	env       planner.PrepareEnv
 	recording atomic.Pointer[Recording]
 	modifier  *exec.Modifier
-	peers     exec.Peers // nil unless the backend has other nodes
 	// node holds the fields of Env that are the same for every execution.
 	node     planner.Env
 	prepared *cache[[16]byte]
@@ -160,7 +159,6 @@ func New(o Options) *Handler {
 		followClock(h.node.Functions, &o.Interceptor.Clock)
 	}
 	h.statistics = statements.NewTable()
-	h.peers, _ = o.Backend.(exec.Peers)
 	h.slow.lines = rate.NewLimiter(slowPerSecond, slowBurst)
 	h.SetRecording(Recording{})
 	return h

@@ -33,14 +33,6 @@ type attachedRead struct {
 // readAttached returns the live rows that match a read's filter, using a storage-attached or SASI index if it can. If no index is ready or
 // worth its cost, it tests all rows instead.
 func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.Store) (row.Iterator, error) {
-	// A coordinator that runs an older version names the index instead of sending a filter.
-	if r.Index != nil {
-		term, ok := request.IndexFilter(r.Index, r.Term)
-		r = new(*r)
-		if r.Filter, r.Index = append(slices.Clip(r.Filter), term), nil; !ok {
-			r.Keys = [][]byte{}
-		}
-	}
 	a := rd.newAttached(ctx, r, st)
 	switch n := r.Nearest; {
 	case n != nil && sai.CanRank(r):

@@ -266,7 +266,9 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 		d.nearest(r)
 	}
 	if has(readIndex) {
-		if r.Index = r.Table.Index(string(d.Bytes())); r.Index == nil {
+		// A read names only classic indexes. An index of another kind may have taken the name since the read was planned.
+		r.Index = r.Table.Index(string(d.Bytes()))
+		if r.Index == nil || !r.Index.IsClassic() {
 			d.Fail()
 		}
 		r.Term = d.Bytes()

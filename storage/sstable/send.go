@@ -21,9 +21,8 @@ func IsComponent(name string) bool { return slices.Contains(components[:], name)
 // sendStep is the size of the pieces in which a whole SSTable is sent. A piece of this size fits into a processor's cache.
 const sendStep = 256 << 10
 
-// Send passes the SSTable's files unchanged to the given Sink. It leaves out TOC.txt and Checksums.db, and fails if a file is damaged. It
-// sends CompAttached only if the parameter "indexes" is true, because older versions of Helenus refuse that component.
-func (r *Reader) Send(sink Sink, indexes bool) error {
+// Send passes the SSTable's files unchanged to the given Sink. It leaves out TOC.txt and Checksums.db, and fails if a file is damaged.
+func (r *Reader) Send(sink Sink) error {
 	list, err := Components(r.fs, r.dir, r.desc)
 	if err != nil {
 		return r.note(err)
@@ -31,7 +30,7 @@ func (r *Reader) Send(sink Sink, indexes bool) error {
 	buf := make([]byte, min(max(r.data.size, indexPage), sendStep))
 	sum, digest := uint32(0), ""
 	for _, c := range list {
-		if c == CompTOC || c == CompChecksums || !IsComponent(c) || c == CompAttached && !indexes {
+		if c == CompTOC || c == CompChecksums || !IsComponent(c) {
 			continue
 		}
 		err := r.sendComponent(c, buf, func(c string, at int64, b []byte) error {

@@ -75,13 +75,12 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 	return o, nil
 }
 
-// Send passes the SSTable that Parts[i] describes to the given sink. The parameter "indexes" is true if the receiver accepts index files.
-// Several SSTables can be sent at once.
-func (o *Outgoing) Send(i int, indexes bool, sink sstable.Sink) error {
+// Send passes the SSTable that Parts[i] describes to the given sink. Several SSTables can be sent at once.
+func (o *Outgoing) Send(i int, sink sstable.Sink) error {
 	p, t := &o.Parts[i], o.tables[i]
 	switch {
 	case p.Whole:
-		return t.Reader().Send(sink, indexes)
+		return t.Reader().Send(sink)
 	case t.Err != nil:
 		return t.Err
 	}

@@ -2,13 +2,11 @@ package report
 
 import (
 	"cmp"
-	"errors"
 	"net"
 	"net/netip"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -46,10 +44,7 @@ func (in *Inspector) DialAdmin(host string) (net.Conn, error) {
 		return nil, admin.ErrNodeDown
 	}
 	c, err := in.rep.opts.Peers.DialAdmin(x.Internode, x.ID)
-	switch {
-	case errors.Is(err, messaging.ErrEarlierVersion):
-		return nil, admin.ErrEarlierNode
-	case err != nil:
+	if err != nil {
 		return nil, operations.Failed("the node cannot be reached: %v", err)
 	}
 	return c, nil

@@ -144,8 +144,7 @@ type question struct {
 	LockedRole  string         `json:"locked_role,omitempty"`
 	// Largest asks for an admin.LargestPartitions.
 	Largest bool `json:"largest,omitempty"`
-	// Known asks for a history.Report with the statements that have run lately in this keyspace. It comes together with Totals, which
-	// earlier versions answer instead.
+	// Known asks for a history.Report with the statements that have run lately in this keyspace.
 	Known string `json:"known,omitempty"`
 	// These fields ask for a statements.Failure, for a list of RunningStatement, and for a cancellation, all on behalf of Viewer.
 	Failure statements.ID     `json:"failure,omitempty"`

@@ -26,7 +26,7 @@ func (s *Service) Known(ctx context.Context, keyspace string, patience time.Dura
 		return known
 	}
 	seen := map[statements.Info]bool{}
-	for _, t := range ask[history.Report](ctx, s, question{Known: keyspace, Totals: &statements.Viewer{All: true}}, patience) {
+	for _, t := range ask[history.Report](ctx, s, question{Known: keyspace}, patience) {
 		if t.answer == nil {
 			known.Silent = append(known.Silent, t.Address)
 			continue
@@ -95,7 +95,7 @@ type TrendPoint struct {
 // Statement collects the figures, the trend, the plan and the last error of one statement.
 func (s *Service) Statement(ctx context.Context, a StatementSelection, v statements.Viewer) (Statement, error) {
 	q := s.queryOf(a.QuerySelection, v, trendPoints)
-	q.Trend, q.Statements = a.ID, statements.Capacity // an earlier version sends all its statements
+	q.Trend, q.Statements = a.ID, 1
 	reports := s.ownersReports(ctx, question{History: &q})
 	sum, missing := sumUp(reports)
 	st := Statement{From: q.From, To: q.To, Step: q.Step, Missing: missing}

@@ -24,7 +24,7 @@ const (
 	RemovalCoordinator
 	InternalIP
 	RPCAddress
-	// SchemaDigest says how the node can compute its Schema value. It exists only in Helenus, and uses the number of X_11_PADDING.
+	// SchemaDigest is set by release 0.5.0, and is not read. It exists only in Helenus, and uses the number of X_11_PADDING.
 	SchemaDigest
 	Severity
 	NetVersion
@@ -37,12 +37,12 @@ const (
 	SSTableVersions
 	DiskUsage
 	IndexStatus
-	// PagingForms tells release 0.4.0 which kinds of read the node serves. It exists only in Helenus, and uses the number of X1.
+	// PagingForms is set by release 0.5.0, and is not read. It exists only in Helenus, and uses the number of X1.
 	PagingForms
 	// MoveProgress says how far the node has copied the data of a move. It exists only in Helenus, and uses the number of X2.
 	MoveProgress
-	// Protocol is the node's messaging.Version. It exists only in Helenus, and uses the number of X3. Release 0.4.0 gossips a word in
-	// place of the number, and lets its Paxos proposals carry commits only if the value of each peer is not empty.
+	// Protocol is the node's messaging.Version. It exists only in Helenus, and uses the number of X3. Release 0.5.0 ranks by at most
+	// 256 words beside a node that does not set it.
 	Protocol
 )
 

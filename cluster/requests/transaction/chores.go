@@ -137,9 +137,7 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 			}
 			// The time that the second step announces must not be ahead of the slowest clock. After a partition's Paxos state is dropped,
 			// the partition's TTLs are checked against the announced time. If that time were ahead, rows would expire early.
-			if overUpTo = min(overUpTo, s.Oldest-1); s.Now != 0 {
-				overUpTo = min(overUpTo, s.Now-v.Keep.Microseconds())
-			}
+			overUpTo = min(overUpTo, s.Oldest-1, s.Now-v.Keep.Microseconds())
 		}
 		// The second step is delayed. If this node's clock is ahead, the first step has made the voters refuse ballots that are still in
 		// use. The delay gives the coordinators of those ballots time to learn whether their transactions were committed.

@@ -47,7 +47,7 @@ type status struct {
 	Rescues uint64
 	// Held is true if the request named a pause of writes (see order.Hold), and that pause was still in force.
 	Held bool
-	// Now is the voter's trusted time in microseconds. Earlier versions do not send this field.
+	// Now is the voter's trusted time in microseconds.
 	Now int64
 	// Blocked describes an unfinished transaction that the voter has failed to recover. Earlier versions do not send this field.
 	Blocked string

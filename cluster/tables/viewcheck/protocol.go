@@ -3,7 +3,6 @@ package viewcheck
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/internode"
@@ -123,11 +122,8 @@ func (c *Checker) send(ctx context.Context, to *ring.Node, o order) (r result, e
 		return r, err
 	}
 	body, err = internode.Call(ctx, c.opts.Net, to, messaging.Message{Verb: messaging.ViewCheck, Body: body, Timeout: callTimeout})
-	switch {
-	case err == nil:
+	if err == nil {
 		err = json.Unmarshal(body, &r)
-	case messaging.Unserved.Answers(err):
-		err = errors.New("it runs an earlier version")
 	}
 	return r, err
 }

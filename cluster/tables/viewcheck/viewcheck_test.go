@@ -373,15 +373,15 @@ func TestLateUpdatesAreAwaited(t *testing.T) {
 	})
 }
 
-func TestOlderPeerStopsTheCheck(t *testing.T) {
+func TestRefusingPeerStopsTheCheck(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		c := start(t, 2, 2, "")
 		c.plant(damages[0].write)
 		c.node(0).ViewChecks.Intercept(func(netip.AddrPort, string) error {
 			return &messaging.Failure{Text: "this node does not serve verb 117"}
 		})
-		c.check(0, "it runs an earlier version")
-		c.expectCheckup("it runs an earlier version")
+		c.check(0, "does not serve")
+		c.expectCheckup("does not serve")
 		c.check(1, mended)
 	})
 }

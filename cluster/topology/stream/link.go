@@ -53,7 +53,7 @@ type message struct {
 	// Table and File identify the file Parts[Table][File].
 	Table int `json:"table,omitempty"`
 	File  int `json:"file,omitempty"`
-	// Indexes is set if the receiver accepts an SSTable's index file too.
+	// Indexes is set in each request for a file. Without it, release 0.5.0 would leave out the SSTable's index file.
 	Indexes bool    `json:"indexes,omitempty"`
 	Failure Failure `json:"failure,omitzero"`
 }

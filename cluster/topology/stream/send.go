@@ -93,7 +93,7 @@ func (c *Conn) Answer(ctx context.Context) error {
 	case q.Kind == kindPrepare:
 		a.Parts, err = c.prepare(q.Wants)
 	case q.Kind == kindFile:
-		err = c.file(q.Table, q.File, q.Indexes)
+		err = c.file(q.Table, q.File)
 	case q.Kind == kindReceived:
 		c.session.update(func(p *operations.StreamProgress) { p.FilesDone++ })
 	case q.Kind == kindComplete:
@@ -191,7 +191,7 @@ func (c *Conn) prepare(wants []Want) ([][]transfer.Part, error) {
 	return parts, nil
 }
 
-func (c *Conn) file(table, file int, indexes bool) error {
+func (c *Conn) file(table, file int) error {
 	s, x := c.service, c.session
 	if err := s.opts.Admit(x.ctx, x.plan); err != nil {
 		return err
@@ -208,7 +208,7 @@ func (c *Conn) file(table, file int, indexes bool) error {
 	if !s.opts.Remote(c.from) {
 		limits = limits[:1]
 	}
-	return x.tables[table].Send(file, indexes, func(component string, offset int64, b []byte) error {
+	return x.tables[table].Send(file, func(component string, offset int64, b []byte) error {
 		for at := 0; at == 0 || at < len(b); at += maxPiece {
 			piece := b[at:min(at+maxPiece, len(b))]
 			for _, l := range limits {

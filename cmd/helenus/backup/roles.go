@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,12 +14,6 @@ import (
 // bringsRoles reports whether the restore has SSTables with roles or permissions to bring.
 func (r *restorer) bringsRoles() bool {
 	return slices.ContainsFunc(r.sstables(), func(x SSTable) bool { return r.saved.ByID.At(x.TableID).Keyspace == authKeyspace })
-}
-
-// isUnknownVerb reports whether a node has refused a verb without arguments because its version lacks that verb.
-func isUnknownVerb(err error) bool {
-	refusal, ok := errors.AsType[*operations.Error](err)
-	return ok && refusal.Kind == operations.KindArgument
 }
 
 // chooseRoles decides about the roles of a backup if the operator has not. A cluster may have dropped a role or revoked a permission since
@@ -42,8 +35,6 @@ func (r *restorer) chooseRoles(ctx context.Context) error {
 	}
 	var created admin.Roles
 	switch err := r.cluster.nodes[0].Call(ctx, admin.CreatedRoleVerb.Name, admin.Nothing{}, &created); {
-	case isUnknownVerb(err):
-		return errors.New("the cluster has an older version, and cannot tell whether it has roles of its own: " + rolesAdvice)
 	case err != nil:
 		return fmt.Errorf("the cluster's roles: %w", err)
 	case len(created.Roles) > 0:
@@ -62,8 +53,6 @@ func (r *restorer) keepSuperusers(ctx context.Context) error {
 	var kept admin.Roles
 	err := r.cluster.nodes[0].Call(ctx, admin.KeepSuperusersVerb.Name, admin.Nothing{}, &kept)
 	switch {
-	case isUnknownVerb(err):
-		r.Report.printf("Warning: the cluster has an older version, so the restored roles may replace the passwords of its superusers")
 	case err != nil:
 		return fmt.Errorf("the cluster's superusers: %w", err)
 	case len(kept.Roles) > 0:

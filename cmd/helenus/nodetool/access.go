@@ -31,9 +31,7 @@ type Access struct {
 	TLS bool
 	// AnyHost accepts a certificate of the authorities that ReadFiles has read, whichever host it names.
 	AnyHost bool
-	// PlainToken lets the client send the token in clear to another machine that does not offer TLS, like a node of version 0.4.0.
-	PlainToken bool
-	roots      *x509.CertPool // nil means the system's certificate authorities
+	roots   *x509.CertPool // nil means the system's certificate authorities
 }
 
 // ReadFiles reads the files at the paths "passwords" and "authorities", and skips a path that is empty. The file "passwords" holds the
@@ -66,7 +64,7 @@ func (a *Access) OwnTokenFile(addresses ...string) string {
 
 // guardsToken reports whether the client has a token that must not go to an address in clear.
 func (a *Access) guardsToken(address string) bool {
-	return a.Password != "" && a.User == "" && !a.PlainToken && !isLocal(address)
+	return a.Password != "" && a.User == "" && !isLocal(address)
 }
 
 // isLocal reports whether a host, which may have a port, is this machine's loopback.

@@ -29,7 +29,6 @@ func TestTokenStaysOffPlainConnections(t *testing.T) {
 	}{
 		{"db:7199", Access{Password: "secret"}, false},
 		{"db:7199", Access{Password: "secret", User: "nodetool"}, true},
-		{"db:7199", Access{Password: "secret", PlainToken: true}, true},
 		{"127.0.0.1:7199", Access{Password: "secret"}, true},
 	} {
 		n := newNode(t, nil)

@@ -93,10 +93,7 @@ func (cc *clusterCall) nodes() []*nodeResult { return slices.Concat(cc.groups...
 // choose fills cc.groups with all nodes, or with those that --nodes names. Only heavy work gets more than one group.
 func (cc *clusterCall) choose(ctx context.Context, global *parsed) error {
 	var all admin.NodeGroups
-	err := cc.client.Call(ctx, admin.NodeGroupsVerb.Name, admin.Nothing{}, &all)
-	if e, ok := errors.AsType[*operations.Error](err); ok && e.Kind == operations.KindArgument { // the verb is unknown there
-		return fmt.Errorf("%s runs an earlier version, which relays no calls: call a node that is upgraded", cc.client.address)
-	} else if err != nil {
+	if err := cc.client.Call(ctx, admin.NodeGroupsVerb.Name, admin.Nothing{}, &all); err != nil {
 		return err
 	}
 	names := global.list("--nodes")
@@ -199,7 +196,7 @@ func (cc *clusterCall) conclude() error {
 	}
 	cc.note("%s has succeeded on %d of %d nodes. For the others, repeat it with --nodes %s\n", cc.name, len(all)-len(rest), len(all), addresses(rest))
 	if cc.mightSkip.Load() {
-		cc.note("--skip-down leaves out the nodes that are down or run an earlier version.\n")
+		cc.note("--skip-down leaves out the nodes that are down.\n")
 	}
 	if len(having(all, failed, notRun)) > 0 {
 		return exitCode(exitFailed)

@@ -87,7 +87,7 @@ var globals = []option{
 	{names: []string{"--tls-any-host"}, help: "With --tls-ca, accept a certificate of that authority which does not name the host"},
 	{names: []string{"--all-nodes"}, help: "Run the command on all nodes of the cluster, and heavy work on one rack at a time"},
 	{names: []string{"--nodes"}, value: "nodes", help: "Like --all-nodes, for these addresses or host ids, separated by commas"},
-	{names: []string{"--skip-down"}, help: "With --all-nodes or --nodes, leave out the nodes that are down or run an earlier version"},
+	{names: []string{"--skip-down"}, help: "With --all-nodes or --nodes, leave out the nodes that are down"},
 }
 
 // format is the option -F, which every verb accepts.

@@ -15,9 +15,6 @@ if [ -n "$RING_SIZE" ] && [ "$TEMPLATE" != "$RING_TEMPLATE" ]; then
   flags="$flags --before-restart 12s"
 fi
 {{- end }}
-if [ -z "$ENCRYPTS" ]; then
-  export HELENUS_PLAIN_TOKEN=true
-fi
 helenus shrink "$PODS" --from "${RING_SIZE:-$REPLICAS}" --keep "$REPLICAS" --admin-token-file /secrets/admin-token $flags &
 # The first process of a container gets no signal that it does not ask for.
 trap "kill $!" TERM

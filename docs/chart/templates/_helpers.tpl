@@ -113,8 +113,6 @@ containers:
         valueFrom: {configMapKeyRef: {name: {{ include "helenus.name" .root }}-ring, key: template, optional: true}}
       - name: LAST_NAMED
         valueFrom: {configMapKeyRef: {name: {{ include "helenus.name" .root }}-named, key: replicas, optional: true}}
-      - name: ENCRYPTS # missing while the pods are those of version 0.4.0, which take the admin token only in clear
-        valueFrom: {configMapKeyRef: {name: {{ include "helenus.name" .root }}-named, key: encrypts, optional: true}}
       {{- end }}
       {{- if .store }}
       - {name: STORE, value: {{ required "backup.store is missing" $backup.store | quote }}}

@@ -70,4 +70,4 @@ metadata:
     helm.sh/hook-weight: "1"
 data:
   replicas: {{ include "helenus.named" . | quote }}
-  encrypts: "true"
+  encrypts: "true" # without it, a rollback to the chart of 0.5.0 would allow the admin token to be sent in clear

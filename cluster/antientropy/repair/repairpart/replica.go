@@ -58,8 +58,6 @@ type Note struct {
 	Took time.Duration `json:"took,omitempty"`
 	// Changed lists the tables in which a scheduled repair has compared only the recent changes.
 	Changed []schema.UUID `json:"changed,omitempty"`
-	// ByTable is always set. Without it, release 0.4.0 would answer the state "opening" with a boolean instead of a list of tables.
-	ByTable bool `json:"by_table,omitempty"`
 
 	// The field "prepared" is the time at which this replica flushed its memtables for an incremental repair. It comes from the replica's
 	// monotonic clock.
@@ -277,7 +275,7 @@ func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, s
 // This method sends the state of the repair to the replicas of the given sessions, and returns their replies in any order. It skips each
 // session in which only some of the replicas take part.
 func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, state int32) (replies [][]byte, err error) {
-	note := Note{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started), Changed: slices.Collect(maps.Keys(c.since)), ByTable: true}
+	note := Note{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started), Changed: slices.Collect(maps.Keys(c.since))}
 	note.Tables = sliceutil.Append(note.Tables, c.tables, func(t *schema.Table) schema.UUID { return t.ID })
 	ranges, hosts := map[netip.AddrPort][]token.Range{}, map[netip.AddrPort]schema.UUID{}
 	for _, s := range sessions {

@@ -45,29 +45,9 @@ func (gs *Gossiper) anyPeerTells(matches func(netVersion string) bool) bool {
 	})
 }
 
-// gossipVersions publishes which protocol this node speaks. Release 0.4.0 also looks for the words in gossip.PagingForms. Without
-// them, it would refuse OR and BM25, and issue paging states that Cassandra does not know.
+// gossipVersions publishes which protocol this node speaks.
 func (gs *Gossiper) gossipVersions() {
 	gs.opts.Peers.Gossip.Set(gossip.Protocol, strconv.Itoa(messaging.Version))
-	gs.opts.Peers.Gossip.Set(gossip.PagingForms, "cassandra searches short briefs")
-}
-
-// AreUpgraded implements exec.Peers. A node of which nothing has been heard does not count, because no read is sent to it.
-func (gs *Gossiper) AreUpgraded() bool {
-	if gs.opts.Peers == nil {
-		return true
-	}
-	s := gs.opts.Meta.State()
-	for _, x := range s.Topology.Nodes() {
-		if x.ID == gs.opts.Self.ID || s.IsLost(x.ID) || gs.GossipValue(x.Internode, gossip.NetVersion) == "" {
-			continue
-		}
-		version, err := strconv.Atoi(gs.GossipValue(x.Internode, gossip.Protocol))
-		if err != nil || version < messaging.Version {
-			return false
-		}
-	}
-	return true
 }
 
 // AllowLateExpiry enables expiry times after 2038 for the cluster, unless this node runs in the mode CASSANDRA_4. If that is not possible

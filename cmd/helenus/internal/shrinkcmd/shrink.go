@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"net"
-	"os"
 	"os/signal"
 	"slices"
 	"strconv"
@@ -87,8 +86,7 @@ func (n *numbered) name(i int) string { return strings.Replace(n.pattern, "%d", 
 
 // client returns a client for the admin port of pod i.
 func (n *numbered) client(i int) (*nodetool.Client, error) {
-	// The chart sets the variable for the one upgrade that finds pods of version 0.4.0, which take the token only in clear.
-	a := nodetool.Access{PlainToken: os.Getenv("HELENUS_PLAIN_TOKEN") == "true"}
+	var a nodetool.Access
 	err := a.ReadFiles(n.tokenFile, "")
 	return nodetool.NewClient(n.address(i), a), err
 }

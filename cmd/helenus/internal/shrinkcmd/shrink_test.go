@@ -153,7 +153,6 @@ func TestBeforeRestart(t *testing.T) {
 	}
 }
 
-// hostNamed returns the id of a node with a stable name.
 func TestShrinkKeepsTokenFromPlainPod(t *testing.T) {
 	var got atomic.Bool
 	pod := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -169,15 +168,13 @@ func TestShrinkKeepsTokenFromPlainPod(t *testing.T) {
 	if err := os.WriteFile(n.tokenFile, []byte("secret"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, allowed := range []string{"", "true"} {
-		t.Setenv("HELENUS_PLAIN_TOKEN", allowed)
-		err := n.call(ctx, 0, admin.StatusVerb.Spec, admin.KeyspaceArguments{}, nil)
-		if got.Load() != (allowed == "true") {
-			t.Errorf("with %q the pod has the token: %t (%v)", allowed, got.Load(), err)
-		}
+	err := n.call(ctx, 0, admin.StatusVerb.Spec, admin.KeyspaceArguments{}, nil)
+	if got.Load() || err == nil || !strings.Contains(err.Error(), "does not encrypt") {
+		t.Errorf("the pod has the token: %t (%v)", got.Load(), err)
 	}
 }
 
+// hostNamed returns the id of a node with a stable name.
 func hostNamed(name string) string {
 	mark := sha256.Sum256([]byte(name))
 	return fmt.Sprintf("00000000-0000-4000-8000-%x", mark[:6])
