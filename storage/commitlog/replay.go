@@ -270,7 +270,8 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 	r.log.identity = cmp.Or(binary.LittleEndian.Uint32(b[logPosition:]), r.log.identity)
 	r.stats.Segments++
 	r.next = first
-	pos := segmentHeader
+	// The segment is known to be on the disk up to the offset "safe".
+	pos, safe := segmentHeader, 0
 	for pos < len(b) {
 		rec, ok := r.sums.parse(b, id, pos)
 		if !ok || rec.seq != r.next {
@@ -282,10 +283,22 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 		r.stats.Records++
 		r.next++
 		pos += rec.size()
+		safe = max(safe, int(rec.synced))
+		if rec.seq <= r.log.opts.MinSequence {
+			safe = pos
+		}
+	}
+	if pos < len(b) && r.synced(b, id, pos) {
+		return true, r.damaged(name, pos)
+	}
+	// After a failed sync, Linux keeps the pages in its cache and calls them clean. No later sync writes them, unless they are written
+	// again. A full copy-on-write file system may refuse that, which must not keep the node from serving reads.
+	if end := min(pos, len(b)); id >= r.log.sealed && safe < end {
+		if _, err := f.WriteAt(b[safe:end], int64(safe)); err != nil && !vfs.IsFull(err) {
+			return false, err
+		}
 	}
 	switch {
-	case pos < len(b) && r.synced(b, id, pos):
-		return true, r.damaged(name, pos)
 	case pos < len(b):
 		r.stats.TornBytes += significant(b[pos:])
 		if err := f.Truncate(int64(pos)); err != nil {

@@ -1,8 +1,6 @@
 package offline
 
 import (
-	"io/fs"
-
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -35,4 +33,4 @@ func (untouchedFile) Truncate(int64) error { return nil }
 func (untouchedFile) Sync() error { return nil }
 
 // WriteAt implements vfs.File.
-func (untouchedFile) WriteAt([]byte, int64) (int, error) { return 0, fs.ErrPermission }
+func (untouchedFile) WriteAt(p []byte, _ int64) (int, error) { return len(p), nil }

@@ -1,5 +1,15 @@
 package vfs
 
+import (
+	"errors"
+	"fmt"
+	"syscall"
+)
+
+// ErrWriteback is an error for the hook of a Faulty on a Mem. A sync that fails with it acts as on Linux: the unsynced writes can still be
+// read, but no later sync makes them durable.
+var ErrWriteback = fmt.Errorf("writeback: %w", syscall.EIO)
+
 // Op names a file system operation for the hook of a Faulty.
 type Op string
 
@@ -180,6 +190,9 @@ func (f *faultyFile) Reserve(size int64) error {
 // Sync implements File.
 func (f *faultyFile) Sync() error {
 	if err := f.hook(OpSync, f.name); err != nil {
+		if m, ok := f.File.(*memFile); ok && errors.Is(err, ErrWriteback) {
+			m.node.forgetWrites()
+		}
 		return err
 	}
 	return f.File.Sync()

@@ -208,6 +208,13 @@ func (f *memNode) crash(r *rand.Rand) *memNode {
 	return &memNode{mod: f.mod, named: f.named, data: data, synced: append([]byte(nil), data...)}
 }
 
+// forgetWrites makes the unsynced writes count as synced, although they are not on the disk.
+func (f *memNode) forgetWrites() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.dirty = slices.DeleteFunc(f.dirty, func(w memMutation) bool { return w.data != nil })
+}
+
 func resize(data []byte, size int64) []byte {
 	if size <= int64(len(data)) {
 		return data[:size:size]
