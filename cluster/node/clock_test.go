@@ -524,6 +524,30 @@ func TestFastClockDropsNothing(t *testing.T) {
 	}
 }
 
+// TestLoneNodeBootsWithWrongDate checks that rows with TTLs outlast such a start, and go once the operator has accepted the date.
+func TestLoneNodeBootsWithWrongDate(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		s := newSkewed(t, nil, 1, 0)
+		var b request.Builder
+		b.Reset(s.table, keyOf(0), token.Murmur3{}.Token(keyOf(0)))
+		b.Row(nil)
+		b.Cell(row.Cell{Column: 2, Value: []byte{7: 1}, Timestamp: 1, TTL: 86400, Local: time.Now().Unix() + 86400})
+		s.must(unsynced.Wait(s.nodes[0].replica.Apply([]request.Mutation{b.Mutation()})))
+		n := s.nodes[0]
+		disk := s.stop(n)
+		s.set(year, n)
+		s.resume(n, disk)
+		for _, want := range []int{1, 0} {
+			s.compact(s.nodes[0])
+			if stats, _ := s.nodes[0].engine.TableStats(s.table.ID); int(stats.LiveSSTableCount) != want {
+				t.Errorf("%d SSTables, want %d", stats.LiveSSTableCount, want)
+			}
+			s.nodes[0].clock.Accept()
+		}
+	})
+}
+
 func TestWrongClockIsTold(t *testing.T) {
 	t.Parallel()
 	harness.Bubble(t, func(t *testing.T) {

@@ -71,7 +71,9 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats
 	o.Compaction.Now, o.Compaction.Latest = n.clock.Earliest, n.clock.Latest
 	o.Compaction.Horizon = func() time.Time { return n.clock.Trusted().Add(clocksDiffer) }
 	o.Generation, o.Tuning, o.Essential = n.view.Metadata().Generation, n.settings, localdata.EventsID
-	o.Compaction.ExpiryLimit = func(t *schema.Table) int64 { return feed.ExpiryLimit(n.view.Metadata(), n.self.ID, t) }
+	o.Compaction.ExpiryLimit = func(t *schema.Table) int64 {
+		return min(feed.ExpiryLimit(n.view.Metadata(), n.self.ID, t), n.clock.Removable().Unix())
+	}
 	o.Undo.Window, o.Undo.Now = n.settings.AtStart().Duration(tuning.UndoWindow), n.clock.Wall
 	o.Undo.Shares = tableops.UndoShares(n.view, n.gaps, n.self, n.opts.Partitioner)
 	o.Feeds.Feeds, o.Feeds.Epoch = feed.Queues(n.view.Metadata(), n.self), n.view.Metadata().Epoch

@@ -170,6 +170,10 @@ func (n *Node) openClock() (lastRan time.Time) {
 		}
 	}
 	n.clock = clock.New(o)
+	if left := n.clock.Doubted(); left > 0 && !o.Member {
+		n.opts.Log.Warn("The clock shows a long absence, and may be wrong. For now, the node keeps the data that have expired meanwhile. "+
+			"Correct the clock, or run nodetool acceptclock if it is right", slog.Duration("for", left.Round(time.Minute)))
+	}
 	return time.UnixMicro(o.Past.Own)
 }
 

@@ -60,6 +60,8 @@ type Clock struct {
 	unheard bool
 	// pastEnd is the time at which the node's previous run ended.
 	pastEnd int64
+	// doubt is the doubt with which this run has begun. It is zero once that has ended.
+	doubt Doubt
 	// These are the values of Past.KeepsMarks and Past.LeavesNoFiles for the next save.
 	keepsMarks, leavesNoFiles atomic.Bool
 	born                      time.Time
@@ -99,6 +101,7 @@ func New(o Options) *Clock {
 	}
 	c.born, c.pastEnd, c.changed = c.now(), o.Past.Own-c.slept, c.slept
 	r := o.Past.resume(c.Wall().UnixMicro())
+	c.doubt = o.Past.doubt(r.own)
 	if r.step() > 0 {
 		c.changed -= r.own - o.Past.Jumped
 	}

@@ -196,6 +196,40 @@ func TestJumpIsAccepted(t *testing.T) {
 	}
 }
 
+// TestLongAbsence boots a single node with a date a year ahead. It removes nothing by that date until it has run for a day in all.
+func TestLongAbsence(t *testing.T) {
+	for name, settle := range map[string]func(*boxes){
+		"by time":         func(w *boxes) { w.Run(day/2 + time.Minute) },
+		"by the operator": func(w *boxes) { w.all[0].Accept() },
+	} {
+		w := newBoxes(t, 1, 0)
+		b := w.all[0]
+		b.use()
+		w.reboot(b, 0, 9*day)
+		w.expect("after a short absence, the time of removals", b.Removable(), 9*day)
+		b.past = b.Clock.past()
+		for range 2 {
+			w.reboot(b, 0, year)
+			w.Run(day / 4)
+			w.expect("the time of removals", b.Removable(), 9*day)
+			w.expect("the earliest time", b.Earliest(), year)
+			w.expectWarning(b, "")
+			b.past = b.Clock.past()
+		}
+		settle(w)
+		w.expect("the time of removals, "+name, b.Removable(), year)
+	}
+}
+
+func TestPeersEndDoubt(t *testing.T) {
+	w := newBoxes(t, 1, year, year)
+	b := w.all[0]
+	b.past = Past{Own: w.Now().UnixMicro()}
+	w.reboot(b, 0, year)
+	w.Run(time.Minute)
+	w.expect("the time of removals", b.Removable(), year)
+}
+
 func TestBootIn1970(t *testing.T) {
 	w := newBoxes(t, 1, 0)
 	b := w.all[0]

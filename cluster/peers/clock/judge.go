@@ -149,6 +149,10 @@ func (c *Clock) Accept() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r, now := c.lookLocked()
+	if c.doubt.Left > 0 {
+		c.doubt = Doubt{}
+		c.expire()
+	}
 	if r.step() != 0 {
 		r.own, c.changed = r.wall, c.uptimeLocked(now)
 		c.publishLocked(now, r)

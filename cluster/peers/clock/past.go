@@ -28,6 +28,8 @@ type Past struct {
 	// according to the node's own estimate of the time.
 	Jump   int64 `json:"jump,omitempty"`
 	Jumped int64 `json:"jumped,omitempty"`
+	// Doubt is what remains of the doubt about a long absence.
+	Doubt Doubt `json:"doubt,omitzero"`
 	// Stopped is true if the node shut down cleanly. The clock was then not used after this save.
 	Stopped bool `json:"stopped,omitempty"`
 	// KeepsMarks is set once the node has a record of what it has purged (see package refill). It is in this file because an older version
@@ -110,6 +112,7 @@ func (c *Clock) past() Past {
 	defer c.mu.Unlock()
 	r, now := c.lookLocked()
 	p := Past{Own: r.own, Count: max(r.count, c.count.Load()), KeepsMarks: c.KeepsMarks(), LeavesNoFiles: c.leavesNoFiles.Load()}
+	p.Doubt = c.doubtLocked(now)
 	if r.step() > 0 {
 		p.Jump, p.Jumped = r.step(), r.own-(c.uptimeLocked(now)-c.changed)
 	}

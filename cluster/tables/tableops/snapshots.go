@@ -86,7 +86,7 @@ const expireEvery = time.Minute
 // whole interval, because no restart has followed their arrival.
 func (ops *Service) WatchSnapshots() {
 	expired := func(s *snapshot.Snapshot) bool {
-		return !s.Expires.IsZero() && ops.opts.Clock.Earliest().After(s.Expires)
+		return !s.Expires.IsZero() && ops.opts.Clock.Removable().After(s.Expires)
 	}
 	for hadParcels := false; pulse.Sleep(ops.opts.Life, expireEvery) == nil; hadParcels = ops.hasParcels() {
 		if hadParcels {
