@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/instance/protections"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -86,6 +87,11 @@ var lastingSettings = slices.Concat(loginSettings, []lasting{
 	{
 		name: "audit_logging_options", off: "HELENUS_AUDIT_LOGGING_OPTIONS='{enabled: false}'",
 		on: func(c *Config) bool { return c.Logs.Audit["enabled"] == "true" },
+	},
+	{
+		name: tuning.UndoWindow.Name, off: "HELENUS_UNDO_WINDOW=0s",
+		on:    func(c *Config) bool { return c.Tuning.Duration(tuning.UndoWindow) > 0 },
+		value: func(c *Config) string { return fmt.Sprint(c.Tuning.Duration(tuning.UndoWindow).Milliseconds(), "ms") },
 	},
 })
 
