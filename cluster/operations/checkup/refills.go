@@ -14,6 +14,8 @@ type Refills struct {
 	// Tables names the tables in which the node refuses some reads, and Waits says why it has not fetched their rows yet.
 	Tables []string `json:"tables,omitempty"`
 	Waits  []string `json:"waits,omitempty"`
+	// Damaged names the tables in which a node without peers has a damaged SSTable. Such a node keeps it until the operator decides.
+	Damaged []string `json:"damaged,omitempty"`
 	// Snapshots lists the snapshots with rows that the node has taken for deleted.
 	Snapshots []RefillSnapshot `json:"snapshots,omitempty"`
 }
@@ -34,6 +36,10 @@ func refills(c *Cluster) []operations.Finding {
 		if len(r.Tables) > 0 {
 			open = append(open, unsafe(fmt.Sprintf("Node %s has lost rows of %s, and refuses reads of them.", n.Address, inWords(r.Tables)),
 				"Stop no other replica until it has fetched them. It says: "+strings.Join(r.Waits[:min(len(r.Waits), maxNames)], " "), ""))
+		}
+		if len(r.Damaged) > 0 {
+			open = append(open, unsafe(fmt.Sprintf("Node %s has damaged SSTables of %s, and reads of the damaged parts fail.", n.Address, inWords(r.Damaged)),
+				"Run nodetool scrub --dry-run to see what a scrub would give up. Afterwards, restore those rows from a backup.", ""))
 		}
 		for _, s := range r.Snapshots {
 			ended = append(ended, operations.Finding{

@@ -259,11 +259,24 @@ func (rf *Service) TablesWithGaps() []*schema.Table {
 	return sliceutil.Filter(rf.opts.Engine.Tables(), func(t *schema.Table) bool { return len(rf.opts.Gaps.Of(t)) > 0 })
 }
 
+// damagedTables returns the tables in which a node without peers has a damaged SSTable. A node with peers records a gap for it.
+func (rf *Service) damagedTables() []*schema.Table {
+	if rf.opts.Cluster.HasPeers() {
+		return nil
+	}
+	return rf.opts.Engine.Damaged()
+}
+
+// sortedNames returns the names of tables with their keyspaces.
+func sortedNames(tables []*schema.Table) []string {
+	names := sliceutil.Map(tables, func(t *schema.Table) string { return t.Keyspace + "." + t.Name })
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // Facts returns what nodetool checkup shows of the refills.
 func (rf *Service) Facts() checkup.Refills {
-	f := checkup.Refills{Waits: rf.Filler.Waits()}
-	f.Tables = sliceutil.Map(rf.TablesWithGaps(), func(t *schema.Table) string { return t.Keyspace + "." + t.Name })
-	slices.Sort(f.Tables)
+	f := checkup.Refills{Waits: rf.Filler.Waits(), Tables: sortedNames(rf.TablesWithGaps()), Damaged: sortedNames(rf.damagedTables())}
 	all, _ := rf.opts.Engine.Snapshots().List() // a folder that cannot be listed must not hide the other facts
 	for _, s := range all {
 		if strings.HasPrefix(s.Tag, refill.SnapshotPrefix) {
@@ -301,7 +314,8 @@ func (rf *Service) keepPaxosSmall() {
 
 // AddMetrics implements report.Metered.
 func (rf *Service) AddMetrics(m *metrics.Node) {
-	m.Own("lost_rows_tables", "Tables in which this node has lost rows, and refuses reads of them.", int64(len(rf.TablesWithGaps())))
+	lost := sortedNames(slices.Concat(rf.TablesWithGaps(), rf.damagedTables()))
+	m.Own("lost_rows_tables", "Tables in which this node has lost rows, and refuses reads of them.", int64(len(lost)))
 }
 
 // AddFacts implements report.Checked.
