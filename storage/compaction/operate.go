@@ -248,6 +248,8 @@ type Damage struct {
 	Lost int
 	// Ranges are token ranges that contain those partitions.
 	Ranges []token.Range
+	// Revives says that the lost partitions may hold deletions of rows in other SSTables. Only Examine sets it.
+	Revives bool
 }
 
 // wakeAll makes all goroutines that wait for a change check their conditions again.

@@ -55,10 +55,18 @@ func (m *Manager) examine(ctx context.Context, table schema.UUID, selected func(
 			return nil, err
 		}
 		if f.Lost > 0 {
-			found = append(found, Damage{l.ID, f.Lost, f.Ranges})
+			found = append(found, Damage{ID: l.ID, Lost: f.Lost, Ranges: f.Ranges, Revives: mayHideRows(l, moment.Tables())})
 		}
 	}
 	return found, nil
+}
+
+// mayHideRows reports whether an SSTable has deletions or TTLs, and one of the others has data that are no newer.
+func mayHideRows(l Live, all []Live) bool {
+	own := &l.Reader.Statistics().Stats
+	return own.MinLocal != row.NoLocal && slices.ContainsFunc(all, func(other Live) bool {
+		return other.ID != l.ID && other.Reader != nil && other.Reader.Statistics().Stats.MinTimestamp <= own.MaxTimestamp
+	})
 }
 
 // MarkDamaged records that an SSTable is damaged. The SSTable is identified by the result of its Descriptor.String.

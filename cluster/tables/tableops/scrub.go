@@ -27,7 +27,7 @@ func (ops *Service) Scrub(ctx context.Context, a operations.ScrubArguments, tabl
 	tables = slices.DeleteFunc(slices.Clone(tables), isIndex)
 	known := sliceutil.Map(tables, ops.opts.Gaps.Of)
 	if !a.DryRun && len(tables) > 0 {
-		if err := ops.spareCounters(ctx, m, a, tables); err != nil {
+		if err := ops.refuseHarm(ctx, m, a, tables); err != nil {
 			return nil, err
 		}
 		if err := ops.beginScrub(ctx, a, tables); err != nil {
@@ -79,11 +79,11 @@ func (ops *Service) scrubIndex(ctx context.Context, m *compaction.Manager, entri
 	return err
 }
 
-// spareCounters refuses a scrub that would drop the only copy of counters, unless the operator has allowed that. The counts would go on from
-// zero, and no write can set them right. Counters that have other replicas are fetched again.
-func (ops *Service) spareCounters(ctx context.Context, m *compaction.Manager, a operations.ScrubArguments, tables []*schema.Table) error {
+// refuseHarm refuses a scrub that would drop the only copy of counters or of deletions, unless the operator has allowed that. The counts
+// would go on from zero, and the deleted rows would come back. What has other replicas is fetched again.
+func (ops *Service) refuseHarm(ctx context.Context, m *compaction.Manager, a operations.ScrubArguments, tables []*schema.Table) error {
 	for _, t := range tables {
-		if !t.Counter || a.SkipCorrupted {
+		if a.SkipCorrupted || len(ops.opts.Salvager.Alone(t)) == 0 {
 			continue
 		}
 		found, err := m.Examine(ctx, t.ID)
@@ -91,11 +91,15 @@ func (ops *Service) spareCounters(ctx context.Context, m *compaction.Manager, a 
 			return err
 		}
 		for _, d := range found {
-			if len(ops.givenUp(t, nil, []compaction.Damage{d}).Ranges) == 0 {
-				continue
+			switch {
+			case len(ops.givenUp(t, nil, []compaction.Damage{d}).Ranges) == 0:
+			case t.Counter:
+				return operations.Failed("Nothing was scrubbed, because the SSTable %s of %s.%s has damaged partitions of counters, whose counts would be lost. "+
+					"To give them up, run nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
+			case d.Revives && t.View == nil:
+				return operations.Failed("Nothing was scrubbed, because the damaged SSTable %s of %s.%s holds deletions or TTLs, so deleted rows could come back "+
+					"from older SSTables. Restore the table from a backup, or accept that with nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
 			}
-			return operations.Failed("Nothing was scrubbed, because the SSTable %s of %s.%s has damaged partitions of counters, whose counts would be lost. "+
-				"To give them up, run nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
 		}
 	}
 	return nil

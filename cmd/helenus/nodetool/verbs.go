@@ -114,7 +114,7 @@ var verbs = joined(offeredVerbs(), tuningVerbs, maintenanceVerbs, authCacheVerbs
 		{names: []string{"-n", "--no-validate"}},
 		{names: []string{"-ns", "--no-snapshot"}, help: "Make no snapshot of the tables first"},
 		{names: []string{"-r", "--reinsert-overflowed-ttl"}, absent: "only Cassandra before 3.11.2 wrote such rows: scrub them with Cassandra"},
-		{names: []string{"-s", "--skip-corrupted"}, help: "Skip corrupted partitions even when scrubbing counter tables"},
+		{names: []string{"-s", "--skip-corrupted"}, help: "Skip corrupted partitions even if they hold counters or deletions"},
 		{names: []string{"--keep-doubtful"}, help: "If the node is still fetching lost rows, make it keep those that may have been deleted"},
 		{names: []string{"--dry-run"}, help: "Change nothing, and print what a scrub would give up"},
 	}},

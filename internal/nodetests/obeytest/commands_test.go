@@ -53,6 +53,32 @@ func TestScrubSparesCounters(t *testing.T) {
 	})
 }
 
+// TestScrubRevivesNoRowsUnasked damages the deletions of a single node. Those of the oldest SSTable hide nothing, and need no flag.
+func TestScrubRevivesNoRowsUnasked(t *testing.T) {
+	scenario(t, 1, 1, "", func(r *rig) {
+		for _, table := range []string{"older", "newer"} {
+			r.cql(createTable, table)
+		}
+		r.fill("newer", 0, 10)
+		for _, table := range []string{"older", "newer"} {
+			r.cql("DELETE FROM ks.%s WHERE k = 1", table)
+		}
+		r.says("flush ks", true)
+		r.fill("older", 0, 10)
+		r.spoil(r.dataFiles(0, r.folder("older"))[0])
+		r.says("scrub ks older", true, "Given up")
+
+		name := r.spoil(r.dataFiles(0, r.folder("newer"))[1])
+		r.says("verify -f ks newer", false, name)
+		r.says("checkup", false, "damaged SSTables of ks.newer")
+		r.says("scrub ks newer", false, name, "deleted rows could come back")
+		r.says("scrub -s ks newer", true, "Given up")
+		if out, _ := r.TryTool(0, "checkup"); strings.Contains(out, "damaged SSTables") {
+			r.T.Errorf("after the scrub, checkup says: %s", out)
+		}
+	})
+}
+
 func TestCommandsReachClassicIndexes(t *testing.T) {
 	scenario(t, 1, 1, "", func(r *rig) {
 		r.cql(createTable, "t")

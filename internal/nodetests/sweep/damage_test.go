@@ -255,7 +255,7 @@ func (r *rig) repairReads(err error, file victim) error {
 		return err
 	}
 	r.forgive(tableOf(file.name))
-	return errors.Join(err, tool("scrub")(r))
+	return errors.Join(err, tool("scrub", "--skip-corrupted")(r))
 }
 
 // startDamaged starts the first node. If that refuses, it follows the advice.
