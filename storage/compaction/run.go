@@ -224,7 +224,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 		if err != nil {
 			return out, err
 		}
-		t.lost = Damage{l.ID, found.Lost, found.Ranges}
+		t.lost = Damage{ID: l.ID, Lost: found.Lost, Ranges: found.Ranges}
 		for _, source := range found.Sources() {
 			in := inputOf(l, source)
 			mt.inputs, sources = append(mt.inputs, in), append(sources, in)
