@@ -283,7 +283,9 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 		r.stats.Records++
 		r.next++
 		pos += rec.size()
-		safe = max(safe, int(rec.synced))
+		if rec.synced > segmentHeader { // the first records name the end of the header, although that is synced only with them
+			safe = max(safe, int(rec.synced))
+		}
 		if rec.seq <= r.log.opts.MinSequence {
 			safe = pos
 		}
