@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance/protections"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/tuning"
 )
 
 // A misspelt or misplaced setting usually causes only a warning. This file makes such a mistake an error for security settings, because
@@ -111,6 +112,9 @@ func turnsOff(value string) bool {
 
 // noteSecurity records what a line or variable says about a security setting, and about the options that turn its protection on.
 func (c *Config) noteSecurity(at, name string, v *yaml.Node, source protections.Source) {
+	if name == tuning.UndoWindow.Name && !isEmpty(v) { // it stays on as a protection does
+		c.Protections.SetSource(name, source)
+	}
 	if !slices.Contains(securitySettings, name) {
 		return
 	}
