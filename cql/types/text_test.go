@@ -29,6 +29,9 @@ func TestTextGolden(t *testing.T) {
 				return
 			}
 			got = string(typ.AppendJSON(nil, v))
+			if typ.IsZeroDuration(v) {
+				args[2] = `"0s"` // Cassandra's "" is read back as an empty value
+			}
 		case "cqllit":
 			got = string(typ.AppendCQL(nil, v))
 		}
