@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/transfer"
+	imports "github.com/helenusdb/helenus/storage/transfer"
 )
 
 // extends reports whether the user type t begins with the fields of the type "old".
@@ -38,7 +38,7 @@ func (r *restorer) growTypes(keyspace string) (err error) {
 // checkGrownTable returns an error if the rows of the table "saved" would not be found in t, which is that table with the cluster's types.
 func checkGrownTable(t, saved *schema.Table) error {
 	for i, c := range t.PartitionKey {
-		if err := transfer.CheckKeyType(c.Type, saved.PartitionKey[i].Type); err != nil {
+		if err := imports.CheckKeyType(c.Type, saved.PartitionKey[i].Type); err != nil {
 			return fmt.Errorf("in column %s of %s.%s, %w, or restore into a new keyspace", c.Name, t.Keyspace, t.Name, err)
 		}
 	}
