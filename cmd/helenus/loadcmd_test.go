@@ -80,6 +80,23 @@ func TestLoad(t *testing.T) {
 	succeed(t, append(args, "narrow", "--skip-missing-columns")...)
 }
 
+// TestLoadRefusesRangeOfThriftClass checks that a deletion is loaded only if it covers the same rows in each order of a composite.
+func TestLoadRefusesRangeOfThriftClass(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	o := operate(t, t.TempDir())
+	for _, table := range []string{"t", "copy"} {
+		o.query("CREATE TABLE ks." + table + " (k int, c 'CompositeType(Int32Type)', d int, PRIMARY KEY (k, c, d))")
+	}
+	o.query("DELETE FROM ks.t WHERE k = 1 AND c = '1' AND d > 0")
+	o.tool("flush ks")
+	args := []string{"sstable", "load", "-d", o.addr, o.files("")[0], "--target-table", "copy"}
+	succeed(t, args...)
+	o.query("DELETE FROM ks.t WHERE k = 2 AND c > '1'")
+	o.tool("flush ks")
+	fails(t, "range deletion", args...)
+}
+
 // TestLoadNodeFolder loads a killed node whose rows are only in its commit log, which lies outside its data folder.
 func TestLoadNodeFolder(t *testing.T) {
 	harness.Tier2(t)

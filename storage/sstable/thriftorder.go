@@ -26,8 +26,8 @@ func isAllOwnOrder(columns []*schema.Column) bool {
 	return hasThriftClass(columns) && sliceutil.All(columns, func(c *schema.Column) bool { return c.Type.HasOwnOrder() == c.Type.HasThriftClass() })
 }
 
-// MayHaveByteOrder reports whether the SSTable has Thrift classes, and can come from a table that sorts them by their bytes.
-func (r *Reader) MayHaveByteOrder() bool {
+// mayHaveByteOrder reports whether the SSTable has Thrift classes, and can come from a table that sorts them by their bytes.
+func (r *Reader) mayHaveByteOrder() bool {
 	return r.HasThriftClass() && len(r.stats.Stats.LogIntervals) == 0 && (r.desc.Version == NB || r.desc.Version == OA)
 }
 
@@ -38,8 +38,8 @@ func (r *Reader) VerifyOrder(sameTable bool) error {
 		return fmt.Errorf("it is damaged, or %w: %w", ErrOtherOrder, err)
 	}
 	columns := r.table.AllColumns()
-	isOwn := isAllOwnOrder(columns) && !r.MayHaveByteOrder()
-	isBytes := r.MayHaveByteOrder() && !slices.ContainsFunc(columns, func(c *schema.Column) bool { return c.Type.HasOwnOrder() })
+	isOwn := isAllOwnOrder(columns) && !r.mayHaveByteOrder()
+	isBytes := r.mayHaveByteOrder() && !slices.ContainsFunc(columns, func(c *schema.Column) bool { return c.Type.HasOwnOrder() })
 	if sameTable || isOwn || isBytes {
 		return nil
 	}

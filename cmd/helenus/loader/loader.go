@@ -108,9 +108,9 @@ func (in *input) load(ctx context.Context, o Options) (Counts, error) {
 		if err == nil && r.Statistics().Partitioner != readers[0].Statistics().Partitioner {
 			err = errors.New("the SSTables have different partitioners")
 		}
-		if err == nil && r.MayHaveByteOrder() {
+		if err == nil && r.HasThriftClass() { // CQL does not tell in which order the target sorts those
 			if err = r.CheckAnyOrder(false); err != nil {
-				err = fmt.Errorf("%w. Import it into a table of its own order, and move the rows with helenus copy", err)
+				err = fmt.Errorf("%w. Use nodetool import, with a table that sorts as the SSTable's own did", err)
 			}
 		}
 		if err != nil {
