@@ -1,15 +1,19 @@
 // Command branches measures how much of Cassandra the recorded scripts reach. It runs them against a Cassandra with JaCoCo's agent, and
 // prints the share of reached branches in each package. Run it in the folder integration. It needs Java and Maven.
 //
-//	branches [script.cql ...]
+//	branches [-host address] [-again] [script.cql ...]
 //
-// Without arguments it runs all scripts that need neither nodetool nor Cassandra 6.0. Afterwards .cache/branches/report has Cassandra's
-// source, with a mark on each line that has an unreached branch.
+// Without arguments it runs all scripts that need neither nodetool nor Cassandra 6.0. It then fails if a share is below its goal, or if
+// a place in reasons.txt has no unreached branch. That file has model-labelled reasons why a client of one node cannot reach a branch.
+//
+// Afterwards .cache/branches/open.txt lists the unreached branches without a reason, and .cache/branches/report has Cassandra's source
+// with a mark on each line that has an unreached branch.
 package main
 
 import (
 	"archive/zip"
 	"errors"
+	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -20,9 +24,6 @@ import (
 
 	"github.com/helenusdb/helenus/integration/oracle"
 )
-
-// host is the address of Cassandra and of the agent's port.
-const host = "127.0.8.6"
 
 // settings lets one Cassandra run the scripts of all folders. So its answers may differ from the recorded ones, and are not compared.
 const settings = `authenticator: PasswordAuthenticator
@@ -37,35 +38,61 @@ dynamic_data_masking_enabled: true
 drop_compact_storage_enabled: true`
 
 func main() {
-	if err := measure(os.Args[1:]); err != nil {
+	host := flag.String("host", "127.0.8.6", "loopback address for Cassandra and the agent")
+	again := flag.Bool("again", false, "run no scripts, and apply reasons.txt to the last measurement")
+	flag.Parse()
+	if err := report(*host, *again, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "branches:", err)
 		os.Exit(1)
 	}
 }
 
-func measure(scripts []string) error {
+// report prints the table. It checks the goals and the reasons only if all scripts count.
+func report(host string, again bool, scripts []string) error {
+	places, err := parsePlaces(reasons)
+	if err != nil {
+		return err
+	}
+	work, err := filepath.Abs("../.cache/branches")
+	if err != nil {
+		return err
+	}
+	if !again {
+		if err := measure(host, work, scripts); err != nil {
+			return err
+		}
+	}
+	lines, err := readLines(work)
+	if err != nil {
+		return err
+	}
+	stale := excuse(lines, places)
+	missed := printTable(os.Stdout, lines)
+	if err := os.WriteFile(work+"/open.txt", []byte(listOpen(lines)), 0o644); err != nil {
+		return err
+	}
+	if len(scripts) > 0 {
+		return nil
+	}
+	return errors.Join(stale, missed)
+}
+
+// measure runs the scripts, and leaves JaCoCo's reports in the folder "work".
+func measure(host, work string, scripts []string) error {
 	if len(scripts) == 0 {
 		for _, folder := range []string{"", "views", "userfunctions", "auth", "compact", "sasi", "masks"} {
 			found, _ := filepath.Glob(filepath.Join("oracle/scripts", folder, "*.cql")) // the pattern is well-formed
 			scripts = append(scripts, found...)
 		}
 	}
-	work, err := filepath.Abs("../.cache/branches")
-	if err != nil {
-		return err
-	}
 	if err := fetch(work); err != nil {
 		return err
 	}
-	if err := trace(work, scripts); err != nil {
+	if err := trace(host, work, scripts); err != nil {
 		return err
 	}
-	err = jacoco(work, "report", work+"/reached.exec", "--classfiles", work+"/classes", "--sourcefiles", work+"/source",
-		"--csv", work+"/report.csv", "--html", work+"/report")
-	if err != nil {
-		return err
-	}
-	return printTable(work + "/report.csv")
+	return jacoco(work, "report", work+"/reached.exec", "--classfiles", work+"/classes", "--sourcefiles", work+"/source",
+		"--xml", work+"/report.xml", "--html", work+"/report")
 }
 
 // fetch fills a new folder with JaCoCo, and with Cassandra's classes and source.
@@ -114,7 +141,7 @@ func unpack(jar, to string) error {
 }
 
 // trace runs the scripts against a new Cassandra, and saves what they have reached.
-func trace(work string, scripts []string) (err error) {
+func trace(host, work string, scripts []string) (err error) {
 	agent := fmt.Sprintf("-javaagent:%s/org.jacoco.agent-runtime.jar=output=tcpserver,address=%s,includes=%s,excludes=*.Cql*Parser*:*.Cql*Lexer*",
 		work, host, prefix+strings.Join(measured(), ".*:"+prefix)+".*")
 	cassandra := func(verb string) error {
@@ -129,7 +156,7 @@ func trace(work string, scripts []string) (err error) {
 	if err := cassandra("start"); err != nil {
 		return err
 	}
-	if err := awaitLogin(); err != nil {
+	if err := awaitLogin(host); err != nil {
 		return err
 	}
 	for _, file := range scripts {
@@ -148,7 +175,7 @@ func trace(work string, scripts []string) (err error) {
 }
 
 // awaitLogin waits until Cassandra has created its superuser, which it does some time after it has opened its port.
-func awaitLogin() error {
+func awaitLogin(host string) error {
 	client := oracle.NewRunner(host + ":9042")
 	defer client.Close()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {

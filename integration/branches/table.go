@@ -1,12 +1,10 @@
 package main
 
 import (
-	"encoding/csv"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -24,38 +22,50 @@ var (
 
 func measured() []string { return slices.Concat(answering, storing) }
 
-// These are columns of JaCoCo's report, which has a row for each class.
-const packageColumn, missedColumn, reachedColumn = 1, 5, 6
+// total names the row of the table that adds up the packages in "answering".
+const total = "all above"
 
-// printTable prints the reached branches of each package, given JaCoCo's report.
-func printTable(report string) error {
-	file, err := os.Open(report)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	rows, err := csv.NewReader(file).ReadAll()
-	if err != nil {
-		return err
-	}
-	const total = "all above"
-	all, reached := map[string]int{}, map[string]int{}
-	for _, row := range rows[1:] {
-		missed, missedErr := strconv.Atoi(row[missedColumn])
-		hit, hitErr := strconv.Atoi(row[reachedColumn])
-		if err := errors.Join(missedErr, hitErr); err != nil {
-			return err
+// goals has the least share of reached branches, in percent of those without a reason.
+var goals = map[string]float64{total: 75, "cql3.statements": 90, "cql3.conditions": 90, "cql3.restrictions": 90}
+
+// tally counts the branches of a package.
+type tally struct{ all, reached, excused int }
+
+func (t tally) plus(l *line) tally {
+	return tally{t.all + l.reached + l.missed, t.reached + l.reached, t.excused + l.excused}
+}
+
+// printTable prints the reached branches of each package. The error lists the goals that are missed.
+func printTable(w io.Writer, lines []*line) error {
+	tallies := map[string]tally{}
+	for _, l := range lines {
+		tallies[l.pkg] = tallies[l.pkg].plus(l)
+		if slices.Contains(answering, l.pkg) {
+			tallies[total] = tallies[total].plus(l)
 		}
-		name := strings.TrimPrefix(row[packageColumn], prefix)
-		all[name] += missed + hit
-		reached[name] += hit
 	}
-	for _, name := range answering {
-		all[total] += all[name]
-		reached[total] += reached[name]
-	}
+	var missed []error
+	fmt.Fprintf(w, "%-24s %8s %8s %9s %13s %13s\n", "package", "branches", "reached", "% of all", "with a reason", "% of the rest")
 	for _, name := range slices.Concat(answering, []string{total}, storing) {
-		fmt.Printf("%-24s %6d branches, %5.1f %% reached\n", name, all[name], 100*float64(reached[name])/float64(all[name]))
+		t := tallies[name]
+		raw := 100 * float64(t.reached) / float64(t.all)
+		rest := 100 * float64(t.reached) / float64(t.all-t.excused)
+		fmt.Fprintf(w, "%-24s %8d %8d %9.1f %13d %13.1f\n", name, t.all, t.reached, raw, t.excused, rest)
+		if goal, ok := goals[name]; ok && (t.reached == 0 || rest < goal) {
+			missed = append(missed, fmt.Errorf("%s: %.1f %% is below the goal of %.0f %%", name, rest, goal))
+		}
 	}
-	return nil
+	return errors.Join(missed...)
+}
+
+// listOpen returns the lines that have an unreached branch without a reason, one a row.
+func listOpen(lines []*line) string {
+	var list strings.Builder
+	for _, l := range lines {
+		if open := l.missed - l.excused; open > 0 {
+			methods := strings.Join(l.methods, ",")
+			fmt.Fprintf(&list, "%s\t%s:%d\t%s\t%d of %d\t%s\n", l.pkg, l.file, l.number, methods, open, l.missed+l.reached, l.text)
+		}
+	}
+	return list.String()
 }
