@@ -62,12 +62,12 @@ func atAll(text string) client.Request {
 
 // racing runs a test on one processor, with a network that has no delay. The clock then stands still, so only the scheduler decides the
 // order of the answers.
-func racing(t *testing.T, test func(*testing.T, *site.Site)) {
+func racing(t *testing.T, rows int, test func(*testing.T, *site.Site)) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	for _, nodes := range []int{1, 2} {
 		harness.Bubble(t, func(t *testing.T) {
 			harness.Network(t).SetLink(memnet.Link{})
-			test(t, open(t, nodes, 10_000, 1))
+			test(t, open(t, nodes, rows, 1))
 		})
 	}
 }
@@ -97,7 +97,10 @@ func flood(s *site.Site, role string, connections int, answered func()) (stop fu
 // TestLightBesideScans sends light requests while another connection of the same role and address has many scans under way.
 func TestLightBesideScans(t *testing.T) {
 	harness.Tier2(t)
-	racing(t, func(t *testing.T, s *site.Site) {
+	// While the clock stands still, a row counts as 100 ns of work. Until a light request arrives, work takes a turn only after 2 ms. Shorter
+	// scans would all pass the fair queue and wait in Go's run queue, whose order depends on the speed of the machine.
+	const rows = 22_000
+	racing(t, rows, func(t *testing.T, s *site.Site) {
 		careless, light := s.Login("a"), s.Login("a")
 		ended := make(chan error, 300)
 		go func() {
@@ -125,7 +128,7 @@ func TestLightBesideScans(t *testing.T) {
 // TestShares gives the role with a quarter of the shares twice the connections.
 func TestShares(t *testing.T) {
 	harness.Tier2(t)
-	racing(t, func(t *testing.T, s *site.Site) {
+	racing(t, 10_000, func(t *testing.T, s *site.Site) {
 		s.Run(s.Login("cassandra"), "CREATE SERVICE LEVEL much WITH shares = 800", "CREATE SERVICE LEVEL little WITH shares = 200",
 			"ATTACH SERVICE LEVEL much TO a", "ATTACH SERVICE LEVEL little TO b")
 		answers := make(chan string, 10_000)
