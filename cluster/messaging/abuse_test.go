@@ -51,7 +51,7 @@ func TestStrangers(t *testing.T) {
 	good := hello{min: minVersion, max: Version, cluster: b.id.Load().cluster, host: [16]byte{1, 2}, addr: netip.MustParseAddrPort("127.0.0.1:9")}
 	whole := good.append(nil)
 	future, long, cut := bytes.Clone(whole), bytes.Clone(whole), whole[:20]
-	future[6], future[7] = 7, 9
+	future[6], future[7] = Version+1, Version+3
 	copy(future[len(future)-4:], sign(future[:len(future)-4:len(future)-4], 0)[len(future)-4:])
 	long[5] = 0xff
 	for _, c := range []struct {
