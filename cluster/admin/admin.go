@@ -54,14 +54,13 @@ const verbTime = time.Minute
 
 // Options configure a Server. Log must be set.
 type Options struct {
-	// Token is the secret that callers must send. If empty, only local callers are accepted, unless Remote is set.
+	// Token is the secret that callers must send. If empty, only local callers are accepted, unless Guests.Remote is set.
 	Token string
 	// Login returns an error unless the role is a superuser and the password is correct. Login is nil if the node does not require logins,
 	// or if logins do not guard this endpoint.
 	Login func(ctx context.Context, role, password string, from netip.Addr) error
-	// Remote, unless nil, lets other machines call an endpoint that has no token. It reports whether it admits a caller, whose user and
-	// password may be empty. A caller that it does not admit can still log in as a superuser.
-	Remote func(user, password string) bool
+	// Guests applies to an endpoint that has no token.
+	Guests Guests
 	// TLS says that the listener also accepts TLS connections. OnlyTLS refuses unencrypted requests, except for /metrics, /health and
 	// /ready.
 	TLS, OnlyTLS bool
@@ -122,9 +121,9 @@ func New(node any, o Options) *Server {
 	return s
 }
 
-// Check returns an error if the given address is not a loopback address and neither Token nor Remote is set.
+// Check returns an error if the given address is not a loopback address and neither Token nor Guests.Remote is set.
 func (o *Options) Check(a netip.Addr) error {
-	if !a.IsLoopback() && o.Token == "" && o.Remote == nil {
+	if !a.IsLoopback() && o.Token == "" && o.Guests.Remote == nil {
 		return fmt.Errorf("%s is reachable from other machines: the admin endpoint listens there only with a token", a)
 	}
 	return nil
@@ -132,7 +131,7 @@ func (o *Options) Check(a netip.Addr) error {
 
 // Serve answers requests on a listener until Close is called, and then returns nil.
 func (s *Server) Serve(l net.Listener) error {
-	if s.opts.Login != nil && s.opts.Token == "" {
+	if (s.opts.Login != nil || s.opts.Guests.Local != nil) && s.opts.Token == "" {
 		var err error
 		if s.desk, err = openDesk(); err != nil {
 			s.opts.Log.Warn("nodetool needs a login also as root", slog.Any("reason", err))

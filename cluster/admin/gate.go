@@ -20,6 +20,22 @@ const UpgradeTLS = "TLS/1.2"
 
 var monitorPaths = []string{"/metrics", "/health", "/ready"}
 
+// Guests holds the rules that Cassandra's settings for JMX make for callers. Each function reports whether it admits a user and a
+// password, which may be empty. A caller that it does not admit can still log in as a superuser. The zero value has no effect.
+type Guests struct {
+	// Remote, unless nil, lets other machines call.
+	Remote func(user, password string) bool
+	// RemoteAt, if valid, is the only address of this machine at which other machines may call.
+	RemoteAt netip.Addr
+	// Local, unless nil, makes the users of this machine log in for all verbs. Root and the node's user still need no login.
+	Local func(user, password string) bool
+}
+
+// mayCallAt reports whether other machines may call at an address of this machine.
+func (g *Guests) mayCallAt(own netip.Addr) bool {
+	return g.Remote != nil && (!g.RemoteAt.IsValid() || g.RemoteAt == own)
+}
+
 // caller is the other end of a connection.
 type caller struct{ conn net.Conn }
 
@@ -48,6 +64,8 @@ type origin struct {
 	Owner bool `json:"owner"`
 	// relay is the address of the node that has relayed the request. It is invalid for a direct call.
 	relay netip.AddrPort
+	// called is the address of this machine that a direct caller has connected to.
+	called netip.Addr
 }
 
 func (o origin) isRelayed() bool { return o.relay.IsValid() }
@@ -59,7 +77,7 @@ func (s *Server) originOf(r *http.Request) (o origin) {
 			o.relay = c.peer
 			return o
 		}
-		o.Encrypted = who.encrypted()
+		o.Encrypted, o.called = who.encrypted(), addressOf(who.conn.LocalAddr().String()).Addr()
 	}
 	o.Address, o.Owner = addressOf(r.RemoteAddr), s.desk.isPass(r.Header.Get(PassHeader))
 	return o
@@ -78,7 +96,9 @@ func (s *Server) admit(r *http.Request, o origin) (loggedIn string, status int, 
 	v, exists := s.verbs[verb]
 	monitors := slices.Contains(monitorPaths, r.URL.Path)
 	needsLogin := s.opts.Login != nil && !monitors && (!isVerb || verb != "" && (!exists || !v.Harmless()))
-	if o.isRelayed() && !s.opts.GuardedPeers && (needsLogin || s.opts.Token != "" || s.opts.OnlyTLS || s.opts.Remote != nil && !s.opts.Remote("", "")) {
+	guests := &s.opts.Guests
+	guardsRemote := guests.Remote != nil && !guests.Remote("", "")
+	if o.isRelayed() && !s.opts.GuardedPeers && (needsLogin || s.opts.Token != "" || s.opts.OnlyTLS || guardsRemote) {
 		return "", http.StatusForbidden, errors.New("the node restricts its admin endpoint, but anybody could pose as its peer: " +
 			"set internode_secret_file on all nodes, without internode_secret_optional")
 	}
@@ -96,8 +116,8 @@ func (s *Server) admit(r *http.Request, o origin) (loggedIn string, status int, 
 		if s.isToken(given) {
 			return "", 0, nil
 		}
-	} else if s.opts.Remote != nil && !o.isRelayed() && !from.IsLoopback() && !isFromPage(r) {
-		if s.opts.Remote(role, password) {
+	} else if guests.mayCallAt(o.called) && !o.isRelayed() && !from.IsLoopback() && !isFromPage(r) {
+		if guests.Remote(role, password) {
 			return role, 0, nil
 		}
 		need = "the admin endpoint requires a login from other machines: give it with -u and -pw"
@@ -105,10 +125,18 @@ func (s *Server) admit(r *http.Request, o origin) (loggedIn string, status int, 
 		if err := checkLocal(r, from); err != nil && !o.isRelayed() {
 			return "", http.StatusForbidden, err
 		}
-		if !needsLogin || o.Owner {
+		// The node that has relayed a request has applied its own rules for guests.
+		asksGuests := guests.Local != nil && !monitors && !o.isRelayed()
+		if o.Owner || (!needsLogin && !asksGuests) {
 			return "", 0, nil
 		}
 		need = "this node has logins: run nodetool on its machine as root or as the node's user, or give a superuser's login with -u and -pw"
+		if asksGuests {
+			if guests.Local(role, password) {
+				return role, 0, nil
+			}
+			need = "JMX asks for a login: run nodetool on the node's machine as root or as the node's user, or give a login with -u and -pw"
+		}
 	}
 	if s.opts.Login == nil || role == "" {
 		return "", http.StatusUnauthorized, errors.New(need)

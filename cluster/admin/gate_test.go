@@ -65,9 +65,9 @@ func TestRemoteCallers(t *testing.T) {
 	}
 	for want, o := range map[string]Options{
 		"":                   {Login: login},
-		"nobody keeper boss": {Remote: func(string, string) bool { return true }},
-		"keeper":             {Remote: func(user, _ string) bool { return user == "keeper" }},
-		"boss":               {Remote: func(string, string) bool { return false }, Login: login},
+		"nobody keeper boss": {Guests: Guests{Remote: func(string, string) bool { return true }}},
+		"keeper":             {Guests: Guests{Remote: func(user, _ string) bool { return user == "keeper" }}},
+		"boss":               {Guests: Guests{Remote: func(string, string) bool { return false }}, Login: login},
 	} {
 		o.Log = slog.New(slog.DiscardHandler)
 		s := New(newFake(), o)

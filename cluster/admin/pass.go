@@ -93,8 +93,17 @@ func FetchPass(socket string, endpoint netip.AddrPort) string {
 	// A caller that is refused gets no line, which gives an empty result below.
 	line, _ := bufio.NewReader(io.LimitReader(c, maxPass)).ReadString('\n')
 	address, pass, _ := strings.Cut(strings.TrimSpace(line), " ")
-	if addressOf(address) != addressOf(endpoint.String()) {
+	if !listensAt(addressOf(address), addressOf(endpoint.String())) {
 		return ""
 	}
 	return pass
+}
+
+// listensAt reports whether a connection to an address is sure to reach the listener of this machine that has the address "bound". No
+// other process can listen on a port that is bound at all addresses. A listener at all IPv6 addresses takes IPv4 too.
+func listensAt(bound, called netip.AddrPort) bool {
+	if !bound.Addr().IsUnspecified() {
+		return bound == called
+	}
+	return bound.Port() == called.Port() && called.Addr().IsLoopback() && (bound.Addr().Is6() || called.Addr().Is4())
 }

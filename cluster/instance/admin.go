@@ -31,6 +31,9 @@ func startAdmin(f *Options, node *node.Node, o admin.Options, certs *clientCerts
 	if err != nil {
 		return nil, err
 	}
+	if g := o.Guests; o.Token == "" && g.Remote != nil && g.Local == nil && !g.Remote("", "") {
+		log.Info("The node has logins, so other machines must log in at the admin port, although JMX would not ask for that")
+	}
 	o.TLS, o.TokenTLS = certs != nil, certs == nil && o.Token != ""
 	if o.TokenTLS {
 		store, err := admin.RandomCertificates()
@@ -67,7 +70,7 @@ func (f *Options) guardAdmin(o *admin.Options) (address netip.AddrPort, err erro
 	if o.Token, err = secret.Read(f.AdminTokenFile, secret.Kind{Name: "token", MinBytes: 16, Text: true}); err != nil {
 		return address, ConfigError{fmt.Errorf("--admin-token-file: %w", err)}
 	}
-	o.Remote = f.AdminRemote
+	o.Guests = f.AdminGuests
 	host := cmp.Or(f.AdminAddress, "127.0.0.1")
 	address, err = Resolve(host, f.AdminPort)
 	if err == nil {

@@ -48,8 +48,8 @@ type Options struct {
 	Insecure bool
 	// InImage says that the node runs in a container image. The setups of Cassandra's images have no secret for the internode port.
 	InImage bool
-	// AdminRemote is the value of admin.Options.Remote.
-	AdminRemote func(user, password string) bool
+	// AdminGuests is the value of admin.Options.Guests.
+	AdminGuests admin.Guests
 	// NewCluster promises that this node's address does not belong to a member of an existing cluster. A seed then creates a new cluster
 	// at once, instead of first waiting for members to contact it.
 	NewCluster bool

@@ -100,10 +100,10 @@ func (s Source) Official(stock string) ([]archive.Entry, error) {
 	// This is the path in images of Cassandra 3. It is a copy, because users put wrappers there that call the real entry point.
 	t.script("docker-entrypoint.sh", "/docker-entrypoint.sh")
 	t.folder(0o1777, cassandraID, "/etc/cassandra")
-	for name, text := range settingsFiles(stock) {
+	for name, text := range t.settingsFiles(stock) {
 		t.file("/etc/cassandra/"+name, 0o666, cassandraID, text)
 	}
-	t.file(shippedSettings, 0o644, 0, settingsFiles(stock)["cassandra.yaml"])
+	t.file(shippedSettings, 0o644, 0, t.settingsFiles(stock)["cassandra.yaml"])
 	return t.finish()
 }
 
@@ -118,7 +118,7 @@ func (s Source) Bitnami(stock string) ([]archive.Entry, error) {
 		"\ncluster_name: 'Test Cluster'", "\ncluster_name: 'My Cluster'", "\nnum_tokens: 16", "\nnum_tokens: 256",
 		"\nauthenticator: AllowAll", "\nauthenticator: Password", "\nauthorizer: AllowAll", "\nauthorizer: Cassandra",
 		"\nrpc_address: localhost", "\nrpc_address: 0.0.0.0").Replace(stock)
-	for name, text := range settingsFiles(stock) {
+	for name, text := range t.settingsFiles(stock) {
 		t.file(bitnamiHome+"/conf.default/"+name, 0o664, 0, text)
 		t.file(bitnamiHome+"/conf/"+name, 0o664, 0, text)
 		t.file("/usr/share/helenus/conf/"+name, 0o644, 0, text) // by this copy, the node tells which of the two a user has changed
@@ -161,7 +161,7 @@ var latestSettings = strings.NewReplacer(
 		"    target_sstable_size: 1GiB\n    sstable_growth: 0.3333333333333333\n    min_sstable_size: 100MiB")
 
 // settingsFiles returns the files that scripts expect in Cassandra's folder of settings, by name.
-func settingsFiles(stock string) map[string]string {
+func (t *tree) settingsFiles(stock string) map[string]string {
 	const options = "# Helenus reads the -D properties in this file, one in each line. Other options have no effect.\n"
 	// Cassandra's cassandra-env.sh demands HEAP_NEWSIZE beside MAX_HEAP_SIZE unless it finds this collector.
 	const collector = "-XX:+UseG1GC\n"
@@ -170,7 +170,7 @@ func settingsFiles(stock string) map[string]string {
 		"cassandra.yaml":                 stock,
 		"cassandra-rackdc.properties":    rackDC + "#dc_suffix=\n# prefer_local=true\n",
 		"commitlog_archiving.properties": "archive_command=\nrestore_command=\nrestore_directories=\nrestore_point_in_time=\nprecision=MICROSECONDS\n",
-		"cassandra-env.sh":               "# Helenus runs this script at its start, and reads the -D properties that it adds to JVM_OPTS.\n",
+		"cassandra-env.sh":               t.source("packaging/files/image/cassandra-env.sh"),
 		"jvm-server.options":             options, "jvm11-server.options": options + collector, "jvm17-server.options": options + collector,
 	}
 }

@@ -7,8 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
 // folder returns a new folder with files, whose names and texts alternate.
@@ -30,13 +28,14 @@ func TestJVMOptions(t *testing.T) {
 		`false && JVM_OPTS="$JVM_OPTS -Dc"`:                   "-Da -Db -Dz",
 		`JVM_OPTS="$JVM_OPTS -javaagent:/lib/jamm-0.4.0.jar"`: "jamm-0.4.0.jar -Dz",
 		`JVM_OPTS="$JVM_OPTS -javaagent:/exporter.jar"`:       "exporter.jar needs a JVM",
+		`JVM_OPTS="$JVM_OPTS $JVM_EXTRA_OPTS -Dlast"`:         "-Da -Db -Dz -Dlast.",
 		`exit 3`: "cassandra-env.sh: exit status 3",
 	} {
 		got, err := JVMOptions(t.Context(), folder(t, "jvm-server.options", "#-Doff\n-Db\r\n", EnvScript, script))
 		if err != nil {
 			got = err.Error()
 		}
-		if !strings.Contains(got, want) || strings.Contains(got, "said") {
+		if !strings.Contains(got+".", want) || strings.Contains(got, "said") {
 			t.Errorf("%s gives %q, want %q", script, got, want)
 		}
 	}
@@ -62,46 +61,4 @@ func TestLinkSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(mounted, "default")
-}
-
-func TestRemoteAdmin(t *testing.T) {
-	dir := folder(t, "logins", "# a comment\nkeeper sesame\nmonitorRole sesame\nreader sesame\n", "access", "keeper readwrite\nreader readonly\n")
-	file := " password.file=" + dir + "/logins"
-	for _, v := range []struct {
-		kind              Kind
-		local, properties string
-		logins            bool
-		want              string
-	}{
-		{Official, "", "authenticate=false", false, "closed"},
-		{Small, "no", "authenticate=false", false, "closed"},
-		{Official, "no", "authenticate=false", false, "nobody keeper monitorRole reader"},
-		{Bitnami, "no", "authenticate=false", true, ""},
-		{Official, "", "port=7199 ssl=false authenticate=false", false, "nobody keeper monitorRole reader"},
-		{Official, "", "port=7199 authenticate=false", false, "closed"},
-		{Official, "no", "authenticate=false authenticate=true" + file, false, "keeper reader"},
-		{Official, "no", "access.file=" + dir + "/access" + file, false, "keeper"},
-		{Official, "no", file + ".missing", false, "closed"},
-	} {
-		t.Setenv("LOCAL_JMX", v.local)
-		var properties, admitted []string
-		for p := range strings.FieldsSeq(v.properties) {
-			properties = append(properties, "com.sun.management.jmxremote."+p)
-		}
-		cfg := config.Default()
-		if v.logins {
-			cfg.Authenticator = "PasswordAuthenticator"
-		}
-		admits, _ := v.kind.RemoteAdmin(properties, cfg)
-		for _, user := range []string{"nobody", "keeper", "monitorRole", "reader"} {
-			if admits == nil {
-				admitted = []string{"closed"}
-			} else if admits(user, "sesame") {
-				admitted = append(admitted, user)
-			}
-		}
-		if got := strings.Join(admitted, " "); got != v.want || admits != nil && admits("keeper", "wrong") != admits("", "") {
-			t.Errorf("%+v admits %q, or a wrong password", v, got)
-		}
-	}
 }

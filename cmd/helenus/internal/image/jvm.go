@@ -17,6 +17,14 @@ var OptionFiles = []string{"jvm-server.options", "jvm11-server.options", "jvm17-
 // EnvScript is the shell script that adds to the options of OptionFiles.
 const EnvScript = "cassandra-env.sh"
 
+// printOptions is a shell script that runs the EnvScript in its argument, and prints the options. Cassandra's EnvScript ends by adding
+// JVM_EXTRA_OPTS, so lines that a user has appended win over that variable.
+const printOptions = `if [ -e "$0" ]; then . "$0" >&2; fi
+case $JVM_OPTS in
+*"$JVM_EXTRA_OPTS"*) printf %s "$JVM_OPTS" ;;
+*) printf %s "$JVM_OPTS $JVM_EXTRA_OPTS" ;;
+esac`
+
 // JVMOptions returns the options that Cassandra's start script would give to the JVM, with the settings in dir. It runs cassandra-env.sh,
 // because that script may set an option only under a condition, as is usual for cassandra.replace_address.
 //
@@ -35,7 +43,7 @@ func JVMOptions(ctx context.Context, dir string) (string, error) {
 		}
 	}
 	script := filepath.Join(dir, EnvScript)
-	shell := exec.CommandContext(ctx, "/bin/sh", "-c", `if [ -e "$0" ]; then . "$0" >&2; fi; printf %s "$JVM_OPTS $JVM_EXTRA_OPTS"`, script)
+	shell := exec.CommandContext(ctx, "/bin/sh", "-c", printOptions, script)
 	shell.Env, shell.Stderr = append(os.Environ(), "JVM_OPTS="+strings.Join(options, " ")), os.Stderr
 	out, err := shell.Output()
 	if err != nil {

@@ -136,7 +136,7 @@ func (f *Flags) define(flags *pflag.FlagSet, properties []string) error {
 			f.warnings = append(f.warnings, "-D"+name+": all writes to the keyspace "+value+" fail")
 		case name == aggressiveExpiration:
 			f.AggressiveExpiration = strings.EqualFold(value, "true")
-		case p == fmt.Sprint(image.JMXPortProperty, "=", admin.DefaultPort) && f.image.Traits().HasModel: // the port is not changed
+		case f.image.Traits().HasModel && isObeyedJMX(name, value):
 		case name == "cassandra-pidfile":
 			f.pidFile = value
 		case name == "cassandra.initial_token":
@@ -154,6 +154,14 @@ func (f *Flags) define(flags *pflag.FlagSet, properties []string) error {
 		}
 	}
 	return nil
+}
+
+// isObeyedJMX reports whether image.Kind.AdminGuests does all that one of Cassandra's properties for JMX asks for. It changes no port.
+func isObeyedJMX(name, value string) bool {
+	if name == image.JMXPortProperty || name == image.LocalJMXPortProperty {
+		return value == strconv.Itoa(admin.DefaultPort)
+	}
+	return strings.HasPrefix(name, "cassandra.jmx.")
 }
 
 // unreadProperties returns a warning for each setting that appears only in the JVM option files in dir. Helenus does not apply those

@@ -231,9 +231,9 @@ func configure(f *Flags, fs *pflag.FlagSet, env map[string]string, log *slog.Log
 	if err := container.Locate(folder, image.Place{Dir: dir, DC: given("dc", f.DC), Rack: given("rack", f.Rack), Insecure: f.Insecure}); err != nil {
 		return nil, err
 	}
-	if f.AdminRemote, err = f.image.RemoteAdmin(f.defined, cfg); err != nil {
+	if f.AdminGuests, err = f.image.AdminGuests(f.defined, cfg); err != nil {
 		log.Warn("nodetool works only in this container", slog.Any("reason", err))
-	} else if f.AdminRemote != nil && !fs.Changed("admin-address") {
+	} else if f.AdminGuests.Remote != nil && !fs.Changed("admin-address") {
 		f.AdminAddress = "0.0.0.0"
 	}
 	f.startupCQL = container.StartupCQL()
