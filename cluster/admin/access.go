@@ -12,8 +12,8 @@ var (
 	ReloadCIDRGroupsCacheVerb             = declare[Nothing, Nothing]("reloadcidrgroupscache", logged|relayed)
 	GetAuthCacheConfigVerb                = declare[AuthCache, AuthCache]("getauthcacheconfig", relayedReport)
 	SetAuthCacheConfigVerb                = declare[AuthCache, Nothing]("setauthcacheconfig", logged|relayed)
-	KeepSuperusersVerb                    = declare[Nothing, Roles]("keepsuperusers", logged)
-	CreatedRoleVerb                       = declare[Nothing, Roles]("createdrole", 0)
+	KeepSuperusersVerb                    = declare[KeepArguments, Roles]("keepsuperusers", logged)
+	CreatedRoleVerb                       = declare[Nothing, CreatedRoles]("createdrole", 0)
 	InvalidateRolesCacheVerb              = declare[Roles, Nothing]("invalidaterolescache", logged|relayed)
 	InvalidateCredentialsCacheVerb        = declare[Roles, Nothing]("invalidatecredentialscache", logged|relayed)
 	InvalidateNetworkPermissionsCacheVerb = declare[Roles, Nothing]("invalidatenetworkpermissionscache", logged|relayed)
@@ -34,6 +34,20 @@ type AuthCache struct {
 // Roles is a list of role names. As the argument of a verb, an empty list means all roles.
 type Roles struct {
 	Roles []string `json:"roles,omitempty"`
+}
+
+// CreatedRoles is the answer to createdrole.
+type CreatedRoles struct {
+	// Roles names a few of the roles that users have created.
+	Roles []string `json:"roles,omitempty"`
+	// DefaultLogin says that the role cassandra can log in with the default password. Version 0.5.0 does not tell that.
+	DefaultLogin bool `json:"default_login,omitempty"`
+}
+
+// KeepArguments are the arguments of keepsuperusers.
+type KeepArguments struct {
+	// DefaultAccount also keeps the role cassandra as it is, even if it is missing or cannot log in. Version 0.5.0 refuses this field.
+	DefaultAccount bool `json:"default_account,omitempty"`
 }
 
 // CIDRGroup is a named list of networks.

@@ -61,14 +61,7 @@ func (a *authCaches) verbs() []admin.Handler {
 		admin.GetAuthCacheConfigVerb.By(a.get), admin.Do(admin.SetAuthCacheConfigVerb, a.set),
 		invalidate(admin.InvalidateRolesCacheVerb, auth.RolesCache), invalidate(admin.InvalidateNetworkPermissionsCacheVerb, auth.RolesCache),
 		invalidate(admin.InvalidatePermissionsCacheVerb, auth.PermissionsCache), invalidate(admin.InvalidateCredentialsCacheVerb, auth.CredentialsCache),
-		admin.CreatedRoleVerb.By(func(ctx context.Context, _ admin.Nothing) (created admin.Roles, err error) {
-			created.Roles, err = a.roles.SomeCreatedRoles(ctx)
-			return created, err
-		}),
-		admin.KeepSuperusersVerb.By(func(ctx context.Context, _ admin.Nothing) (kept admin.Roles, err error) {
-			kept.Roles, err = a.roles.KeepSuperusers(ctx)
-			return kept, err
-		}),
+		admin.CreatedRoleVerb.By(a.createdRoles), admin.KeepSuperusersVerb.By(a.keepSuperusers),
 	}
 }
 

@@ -136,6 +136,14 @@ func (n *Node) Schema() *schema.Snapshot { return n.view.Schema() }
 // HasPeers reports whether the cluster has other nodes.
 func (n *Node) HasPeers() bool { return n.view.HasPeers() }
 
+// logins returns this node's settings for logins, or nil if they are not known.
+func (n *Node) logins() map[string]string {
+	if n.opts.Admission == nil {
+		return nil
+	}
+	return n.opts.Admission.Logins()
+}
+
 // Datacenters returns the names of all data centers.
 func (n *Node) Datacenters() []string { return n.view.Datacenters() }
 

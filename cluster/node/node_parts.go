@@ -214,7 +214,7 @@ func (n *Node) assembleUpkeep() {
 		Debts: n.Members.Debts, Encryption: n.Encryption, Gossiper: n.Gossiper, Repairs: n.Repairs, Members: n.Members,
 		MoverData: n.Members.Data, Salvager: n.salvager, Schemas: n.Schemas, Views: n.Views, Damaged: n.opts.Storage.Damaged,
 		ImportSource: n.disks.importSource, Parcel: n.snapshotParcel, SchemaAfterChange: n.SchemaAfterChange, Dir: n.opts.Dir,
-		FS: n.opts.FS, Log: n.opts.Log, Partitioner: n.opts.Partitioner, Settings: n.settings, ViewChecks: n.ViewChecks,
+		FS: n.opts.FS, Log: n.opts.Log, Partitioner: n.opts.Partitioner, Settings: n.settings, ViewChecks: n.ViewChecks, Logins: n.logins,
 	})
 }
 

@@ -37,6 +37,9 @@ type Layout struct {
 	LateExpiry bool `json:"late_expiry,omitempty"`
 	// Encrypted says that the node encrypts its files.
 	Encrypted bool `json:"encrypted,omitempty"`
+	// Logins holds the node's authenticator and authorizers that are on, by the names of their settings. It is empty if clients need no
+	// login, and nil from version 0.5.0 and earlier.
+	Logins map[string]string `json:"logins,omitzero"`
 	// Migrating lists the keyspaces of a live migration.
 	Migrating []string `json:"migrating,omitempty"`
 	// Switched says that the migration has made this cluster authoritative for the keyspaces in Migrating. Until then, clients may see

@@ -22,9 +22,10 @@ func TestRestoreKeepsSuperuser(t *testing.T) {
 	must(t, os.WriteFile(token, []byte("0123456789abcdef0123456789abcdef\n"), 0o600))
 	tokenVariable := "HELENUS_ADMIN_TOKEN_FILE=" + token
 	var n *servedNode
-	up := func(folder, variable string) {
+	up := func(folder string, variables ...string) {
 		cmd := command(t, "start", "--port", "0", "--admin-port", port, "--data-dir", filepath.Join(dir, folder))
-		cmd.Env = append(cmd.Env, variable, tokenVariable, "HELENUS_CREDENTIALS_VALIDITY=0ms", "HELENUS_ROLES_VALIDITY=0ms")
+		cmd.Env = append(cmd.Env, variables...)
+		cmd.Env = append(cmd.Env, tokenVariable, "HELENUS_CREDENTIALS_VALIDITY=0ms", "HELENUS_ROLES_VALIDITY=0ms")
 		n = start(t, cmd)
 		t.Cleanup(func() { _ = cmd.Process.Kill() }) // it may have ended
 	}
@@ -66,7 +67,7 @@ func TestRestoreKeepsSuperuser(t *testing.T) {
 	harness.Await(t, "the warning", func() bool { return strings.Contains(n.out.String(), unused) })
 	n.stop(t)
 
-	up("default", "HELENUS_AUTHENTICATOR=PasswordAuthenticator")
+	up("default", "HELENUS_AUTHENTICATOR=PasswordAuthenticator", "HELENUS_AUTHORIZER=CassandraAuthorizer")
 	if out := withToken("restore"); !strings.Contains(out, "the restored passwords apply") {
 		t.Errorf("the rule is not told:\n%s", out)
 	}

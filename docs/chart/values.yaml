@@ -86,6 +86,8 @@ backup:
   restore: ""
   # Whether that backup is restored even if it is partial, and so lacks rows.
   restorePartial: false
+  # Whether that backup is restored even if this ring lacks the logins or permissions that protected its data.
+  restoreInsecure: false
   # Whether one pod for each node copies that node's share of a backup. It needs Kubernetes 1.29.
   perNode: false
   # How many backups the schedule keeps. 0 keeps all.

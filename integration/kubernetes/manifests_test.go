@@ -93,10 +93,13 @@ func checkJobs(t *testing.T, c *control) {
 			t.Errorf("the manifests have %s %d times, want %d", text, got, want)
 		}
 	}
-	partial := c.run("helm template db " + chart + values + ",backup.restorePartial=true,backup.perNode=true")
+	partial := c.run("helm template db " + chart + values + ",backup.restorePartial=true,backup.restoreInsecure=true,backup.perNode=true")
 	c.run("kubectl create --dry-run=server --validate=strict -f " + c.write("partial.yaml", partial))
 	if strings.Contains(out, "--partial") || !strings.Contains(partial, "--partial") || !strings.Contains(out, "action: FailJob") {
 		t.Error("a partial backup is retried, or is restored without backup.restorePartial, or not with it")
+	}
+	if strings.Contains(out, "--once --insecure") || !strings.Contains(partial, "--partial --insecure") {
+		t.Error("the restore is insecure without backup.restoreInsecure, or not with it")
 	}
 	if out := c.run("helm template db " + chart + " --set jobs.resources.requests.memory=2Gi"); !strings.Contains(out, `"limits":{"memory":"2Gi"}`) {
 		t.Error("the limit of the jobs lies below their request")

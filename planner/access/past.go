@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -30,8 +29,7 @@ func (m *Manager) PastSettings(ctx context.Context) (map[string]string, error) {
 	roles, err := m.own.ask(ctx, "SELECT role, salted_hash FROM system_auth.roles")
 	for _, row := range roles {
 		name, hash := row[0], row[1]
-		// An account that was imported from Cassandra has the default password with another salt.
-		if len(hash) > 0 && (string(name) != defaultSuperuser || !auth.IsHashOf(string(hash), defaultSuperuser)) {
+		if len(hash) > 0 && !IsDefaultLogin(string(name), string(hash)) {
 			return settings, nil
 		}
 	}
@@ -46,8 +44,7 @@ func (m *Manager) checkPlainRoles(ctx context.Context) error {
 			return err
 		}
 		for _, row := range rows {
-			places, err := types.Texts(row[1])
-			if err != nil || len(places) > 0 && !strings.HasPrefix(string(row[0]), levelKey) {
+			if IsRestriction(string(row[0]), row[1]) {
 				return ErrPastUnknown
 			}
 		}
@@ -57,4 +54,11 @@ func (m *Manager) checkPlainRoles(ctx context.Context) error {
 		return ErrPastUnknown
 	}
 	return err
+}
+
+// IsRestriction reports whether a row of network_permissions or cidr_permissions may keep a role to some data centers or networks. The
+// parameter "places" is the row's set. Service levels are stored in such rows too.
+func IsRestriction(role string, places []byte) bool {
+	names, err := types.Texts(places)
+	return err != nil || (len(names) > 0 && !strings.HasPrefix(role, levelKey))
 }

@@ -33,6 +33,7 @@ func (ops *Service) Layout() operations.Layout {
 		Host: ops.opts.Self.ID, Cluster: s.Cluster.Name, ClusterID: s.Cluster.ID, Partitioner: s.Cluster.Partitioner, Epoch: s.Epoch,
 		Moving: !s.Meta.AtRest(), Spans: map[string][]operations.Span{}, LateExpiry: true,
 		Encrypted: ops.opts.Encryption.Encrypts(),
+		Logins:    ops.opts.Logins(),
 		Migrating: s.Meta.Migration.Keyspaces,
 		Feeds:     sliceutil.Map(s.Meta.Feeds, func(f *metadata.Feed) operations.SavedFeed { return feed.Save(s.Meta, f) }),
 	}

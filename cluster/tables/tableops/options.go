@@ -64,6 +64,8 @@ type Options struct {
 	Damaged func(error) `nil:"if the policy lets the node go on"`
 	// ImportSource returns the path by which the engine knows a folder that an operator has named.
 	ImportSource func(dir string) (string, error)
+	// Logins returns the value of operations.Layout.Logins.
+	Logins func() map[string]string
 	// Parcel returns the metadata that a snapshot of a table must carry besides its rows, or nil. The position may be nil.
 	Parcel func(t *schema.Table, at *archive.Position) ([]byte, error)
 	// SchemaAfterChange waits until the node has applied the schema change that it is working on.

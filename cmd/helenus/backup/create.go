@@ -160,7 +160,7 @@ func plan(ctx context.Context, c *Cluster, o *Options) (*Manifest, error) {
 		Name: o.Name, ID: strings.ToLower(rand.Text()[:12]), Created: time.Now().UTC(), Cluster: l.Cluster, ClusterID: l.ClusterID,
 		Partitioner: l.Partitioner, Epoch: l.Epoch, Schema: l.Schema, Spans: map[schema.UUID]map[string][]operations.Span{},
 		Inventory: map[schema.UUID][]operations.TableContent{}, Feeds: l.Feeds, SkippedNodes: !c.hasAll(),
-		LateExpiry: slices.ContainsFunc(c.nodes, func(n *node) bool { return n.LateExpiry }),
+		LateExpiry: slices.ContainsFunc(c.nodes, func(n *node) bool { return n.LateExpiry }), Logins: c.logins(),
 	}
 	all := slices.DeleteFunc(slices.Sorted(maps.Keys(l.Spans)), func(name string) bool { return schema.IsSystem(name) && name != authKeyspace })
 	var err error

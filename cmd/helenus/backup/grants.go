@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -11,11 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/internal/progressbar"
-	"github.com/helenusdb/helenus/internal/sliceutil"
-	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
-	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // tellLostGrants prints the statements that give back the permissions on the keyspaces and tables which a restore has created again. Their
@@ -46,41 +41,18 @@ func (r *restorer) tellLostGrants(ctx context.Context, whole *Manifest, changes 
 
 // savedGrants returns the permissions that a backup has on some resources, as statements. The map has the names of the resources in CQL.
 func (r *restorer) savedGrants(ctx context.Context, m *Manifest, on map[auth.Resource]string) (statements []string, err error) {
-	t := r.saved.Table(authKeyspace, "role_permissions")
-	var sstables []*SSTable
-	for _, x := range m.SSTables {
-		if x.TableID == t.ID {
-			sstables = append(sstables, &x)
-		}
-	}
-	if len(sstables) == 0 {
-		return nil, nil
-	}
-	whole := *r
-	whole.manifest, whole.Report = m, &Report{Out: progressbar.New(io.Discard, progressbar.Bytes)}
-	d := whole.newDelivery(t, sstables, "", 1)
-	defer d.close()
-	if err := d.open(ctx); err != nil {
-		return nil, err
-	}
-	sources := sliceutil.Map(d.inputs, func(s *input) row.Source { return s.stream(sstable.All()) })
-	layout, now := row.NewLayout(t), time.Now().Unix()
-	it := merge.Rows(ctx, layout, merge.Sources(layout, sources))
-	defer it.Close()
-	for it.NextPartition() {
-		role := cql.QuoteIdent(string(it.Key()))
-		for x := it.NextRow(); x != nil; x = it.NextRow() {
-			var permissions []string
-			for _, c := range x.Cells {
-				if c.IsLive(now) {
-					permissions = append(permissions, string(c.Path))
-				}
-			}
-			if name := on[auth.Resource(x.Clustering[0])]; name != "" && len(permissions) > 0 {
-				statements = append(statements, fmt.Sprintf("GRANT %s ON %s TO %s;", strings.Join(permissions, ", "), name, role))
+	now := time.Now().Unix()
+	err = r.eachSavedRow(ctx, m, "role_permissions", func(role []byte, x *row.Row) {
+		var permissions []string
+		for _, c := range x.Cells {
+			if c.IsLive(now) {
+				permissions = append(permissions, string(c.Path))
 			}
 		}
-	}
+		if name := on[auth.Resource(x.Clustering[0])]; name != "" && len(permissions) > 0 {
+			statements = append(statements, fmt.Sprintf("GRANT %s ON %s TO %s;", strings.Join(permissions, ", "), name, cql.QuoteIdent(string(role))))
+		}
+	})
 	slices.Sort(statements)
-	return statements, it.Err()
+	return statements, err
 }

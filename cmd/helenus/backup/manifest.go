@@ -82,6 +82,9 @@ type Manifest struct {
 	Lost map[string][]string `json:"lost,omitempty"`
 	// SkippedNodes says that the backup lacks the writes which only nodes that were down had. Earlier versions did not record that.
 	SkippedNodes bool `json:"skipped_nodes,omitempty"`
+	// Logins holds the settings of operations.Layout.Logins that all nodes had. It is nil if a node or the tool was of version 0.5.0 or
+	// earlier.
+	Logins map[string]string `json:"logins,omitzero"`
 	// Feeds lists the cluster's change feeds. It has neither their notices nor their progress.
 	Feeds []operations.SavedFeed `json:"feeds,omitempty"`
 }

@@ -22,6 +22,8 @@ type RestoreOptions struct {
 	Roles, NoRoles bool
 	// Partial accepts a source that is known to lack whole ranges of rows.
 	Partial bool
+	// Insecure accepts a restore that leaves the data less protected than the backup or the cluster had them.
+	Insecure bool
 	// Replication overrides the replication of the keyspaces that the restore creates. It maps each data center to its number of replicas,
 	// and may be empty.
 	Replication map[string]int
@@ -55,6 +57,8 @@ type restorer struct {
 	saved, current *schema.Snapshot
 	// tables lists the tables to restore, as the backup's schema defines them.
 	tables []*schema.Table
+	// roles holds the result of savedRoles, once that has been called.
+	roles *savedRoles
 }
 
 // Restore loads a backup into a running cluster. After an error, calling Restore again with the same arguments continues where it stopped.
@@ -74,6 +78,9 @@ func restorePart(ctx context.Context, c *Cluster, s Store, whole, m *Manifest, o
 	}
 	if err == nil {
 		err = checkWhole(m.lacks(r.Keyspaces), o.Partial)
+	}
+	if err == nil {
+		err = r.checkProtections(ctx, whole)
 	}
 	if err == nil {
 		err = r.keepSuperusers(ctx)

@@ -33,7 +33,7 @@ func (r *restorer) chooseRoles(ctx context.Context) error {
 	if err != nil || slices.ContainsFunc(states, func(s operations.RestoreState) bool { return s.Begun }) {
 		return err
 	}
-	var created admin.Roles
+	var created admin.CreatedRoles
 	switch err := r.cluster.nodes[0].Call(ctx, admin.CreatedRoleVerb.Name, admin.Nothing{}, &created); {
 	case err != nil:
 		return fmt.Errorf("the cluster's roles: %w", err)
@@ -50,13 +50,22 @@ func (r *restorer) keepSuperusers(ctx context.Context) error {
 	if !r.bringsRoles() {
 		return nil
 	}
+	opens, err := r.bringsDefaultLogin(ctx)
+	if err != nil {
+		return err
+	}
 	var kept admin.Roles
-	err := r.cluster.nodes[0].Call(ctx, admin.KeepSuperusersVerb.Name, admin.Nothing{}, &kept)
+	err = r.cluster.nodes[0].Call(ctx, admin.KeepSuperusersVerb.Name, admin.KeepArguments{DefaultAccount: opens}, &kept)
+	if err == nil && opens {
+		r.Report.printf("The role cassandra stays as it is in the cluster, because the restored one has the default password")
+	}
 	switch {
 	case err != nil:
 		return fmt.Errorf("the cluster's superusers: %w", err)
 	case len(kept.Roles) > 0:
 		r.Report.printf("The cluster's superusers keep their passwords: %s. In other roles, the later change wins", strings.Join(kept.Roles, ", "))
+	case r.cluster.isOpen():
+		r.Report.printf("Warning: the cluster asks for no login, so the restored roles have no effect, and anybody can read their password hashes")
 	default:
 		r.Report.printf("No superuser of the cluster has a password of its own, so the restored passwords apply")
 	}

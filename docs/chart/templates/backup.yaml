@@ -65,5 +65,8 @@ spec:
       {{- if .Values.backup.restorePartial }}
       {{- $script = print $script " --partial" }}
       {{- end }}
+      {{- if .Values.backup.restoreInsecure }}
+      {{- $script = print $script " --insecure" }}
+      {{- end }}
       {{- include "helenus.task" (dict "root" . "store" true "script" $script) | nindent 6 }}
 {{- end }}

@@ -228,6 +228,7 @@ func RestoreCommand() *cobra.Command {
 	cmd.Long = cmd.Short + ". All nodes must be up.\n" +
 		"Missing keyspaces and tables are created. A table that exists must be empty, unless --merge is given. Roles and permissions\n" +
 		"are restored into another cluster that has no roles of its own, or with --roles. The cluster's superusers keep their passwords.\n" +
+		"The restore is refused if the cluster lacks the logins or permissions that protected the data, unless --insecure is given.\n" +
 		"Keep clients from writing to the restored tables until the end. After a failure, run the same command to continue.\n\n" +
 		"With --at, --table and --as, and without STORE, it copies a table as it was at a time within the nodes' undo_window." + storeHelp
 	f.Add(cmd)
@@ -241,6 +242,7 @@ func RestoreCommand() *cobra.Command {
 	fs.BoolVar(&o.NoRoles, "no-roles", false, cli.NoRolesHelp)
 	cmd.MarkFlagsMutuallyExclusive("roles", "no-roles")
 	fs.BoolVar(&o.Partial, "partial", false, "restore a backup that is known to lack rows")
+	fs.BoolVar(&o.Insecure, "insecure", false, "restore even if the data are then less protected than the backup or the cluster had them")
 	fs.StringToIntVar(&o.Replication, "replication", nil, "replicas of the keyspaces that are created, DC=N,... (default: as in the backup)")
 	fs.BoolVar(&o.Merge, "merge", false, "allow tables that have data; the newer timestamp wins")
 	fs.StringVar(&o.TempDir, "temp-dir", "", "folder for the SSTables on their way (default: the system's)")

@@ -1,0 +1,142 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+)
+
+// This file keeps a restore from leaving data less protected than the backup or the cluster had them.
+
+// These are the names of the settings in operations.Layout.Logins.
+const (
+	authenticator     = "authenticator"
+	authorizer        = "authorizer"
+	networkAuthorizer = "network_authorizer"
+	cidrAuthorizer    = "cidr_authorizer"
+)
+
+const insecureAdvice = "or give --insecure to restore with less protection"
+
+// logins returns the settings for logins that restrict clients on all nodes. It returns nil if a node does not tell its settings.
+func (c *Cluster) logins() map[string]string {
+	common := maps.Clone(c.layout().Logins)
+	for _, n := range c.nodes {
+		if n.Logins == nil {
+			return nil
+		}
+		maps.DeleteFunc(common, func(name, _ string) bool { return n.Logins[name] == "" })
+		if !strings.Contains(n.Logins[cidrAuthorizer], "ENFORCE") { // the other mode only logs
+			delete(common, cidrAuthorizer)
+		}
+	}
+	return common
+}
+
+// isOpen reports whether some node is known to serve clients without a login.
+func (c *Cluster) isOpen() bool {
+	logins := c.logins()
+	return logins != nil && logins[authenticator] == ""
+}
+
+// hasLogins reports whether all nodes are known to ask for a login.
+func (c *Cluster) hasLogins() bool { return c.logins()[authenticator] != "" }
+
+// checkProtections returns an error if the cluster would admit clients to the restored data that the backup's cluster has refused.
+func (r *restorer) checkProtections(ctx context.Context, whole *Manifest) error {
+	now := r.cluster.logins()
+	if now == nil && !r.Insecure {
+		r.Report.printf("Warning: the cluster has an older version, and does not tell whether it protects the data as the backup's cluster did")
+	}
+	if now == nil || r.Insecure {
+		return nil
+	}
+	var lacking []string
+	for _, setting := range []string{authenticator, authorizer, networkAuthorizer, cidrAuthorizer} {
+		if now[setting] != "" {
+			continue
+		}
+		needed, err := r.needs(ctx, whole, setting)
+		if err != nil {
+			return err
+		}
+		if needed {
+			lacking = append(lacking, setting)
+		}
+	}
+	if len(lacking) > 0 {
+		return fmt.Errorf("the backup's cluster was protected by settings that are off on a node of this one: %s. Turn them on for all nodes, "+
+			"%s. In a container, CASSANDRA_PASSWORD turns on the authenticator and the authorizer", strings.Join(lacking, ", "), insecureAdvice)
+	}
+	return r.checkDefaultLogin(ctx, whole)
+}
+
+// needs reports whether a setting has protected what the restore brings. If the backup does not list its settings, its roles tell.
+func (r *restorer) needs(ctx context.Context, whole *Manifest, setting string) (bool, error) {
+	listed := whole.Logins != nil
+	// These two settings protect only by restricting certain roles.
+	ofRoles := setting == networkAuthorizer || setting == cidrAuthorizer
+	switch {
+	case listed && whole.Logins[setting] == "", ofRoles && !r.bringsRoles():
+		return false, nil
+	case listed && !ofRoles:
+		return true, nil
+	}
+	roles, err := r.savedRoles(ctx, whole)
+	if err != nil {
+		return false, err
+	}
+	return roles.uses[setting], nil
+}
+
+// checkDefaultLogin returns an error if the cluster's default password would open data that it did not open in the backup's cluster.
+func (r *restorer) checkDefaultLogin(ctx context.Context, whole *Manifest) error {
+	if !r.cluster.hasLogins() {
+		return nil
+	}
+	works, err := r.defaultLoginWorks(ctx)
+	if err != nil || !works {
+		return err
+	}
+	hadLogins, err := r.needs(ctx, whole, authenticator)
+	if err != nil || !hadLogins {
+		return err
+	}
+	roles, err := r.savedRoles(ctx, whole)
+	if err != nil || !roles.exist || roles.defaultLogin {
+		return err
+	}
+	if roles.defaultRole && r.bringsRoles() { // the restored role replaces the cluster's
+		return nil
+	}
+	return errors.New("the role cassandra has the default password in this cluster, but not in the backup. Change it with ALTER ROLE, " + insecureAdvice)
+}
+
+// bringsDefaultLogin reports whether the restored roles would let the default password into a cluster that refuses it.
+func (r *restorer) bringsDefaultLogin(ctx context.Context) (bool, error) {
+	if r.Insecure || !r.cluster.hasLogins() {
+		return false, nil
+	}
+	works, err := r.defaultLoginWorks(ctx)
+	if err != nil || works {
+		return false, err
+	}
+	roles, err := r.savedRoles(ctx, r.manifest)
+	if err != nil {
+		return false, err
+	}
+	return roles.defaultLogin, nil
+}
+
+// defaultLoginWorks reports whether the role cassandra can log in to the cluster with the default password.
+func (r *restorer) defaultLoginWorks(ctx context.Context) (bool, error) {
+	var created admin.CreatedRoles
+	if err := r.cluster.nodes[0].Call(ctx, admin.CreatedRoleVerb.Name, admin.Nothing{}, &created); err != nil {
+		return false, fmt.Errorf("the cluster's roles: %w", err)
+	}
+	return created.DefaultLogin, nil
+}
