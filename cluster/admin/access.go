@@ -21,6 +21,15 @@ var (
 	ReloadSSLVerb                         = declare[Nothing, Nothing]("reloadssl", logged|relayed).offered("Signals Cassandra to reload SSL certificates")
 )
 
+// ResetPasswordVerb sets a password without a login to CQL. It gives its caller no new power, because a restore can bring any role.
+var ResetPasswordVerb = declare[NewPassword, Nothing]("resetpassword", logged).offered("Give a role the password whose hash helenus hash-password has printed")
+
+// NewPassword holds the arguments of resetpassword.
+type NewPassword struct {
+	Role string `json:"role" param:"role"`
+	Hash string `json:"hash" param:"hash"`
+}
+
 // AuthCache holds the settings of a cache of roles, permissions or credentials. In a request to change the settings, a nil field keeps its
 // current value.
 type AuthCache struct {

@@ -62,6 +62,7 @@ func (a *authCaches) verbs() []admin.Handler {
 		invalidate(admin.InvalidateRolesCacheVerb, auth.RolesCache), invalidate(admin.InvalidateNetworkPermissionsCacheVerb, auth.RolesCache),
 		invalidate(admin.InvalidatePermissionsCacheVerb, auth.PermissionsCache), invalidate(admin.InvalidateCredentialsCacheVerb, auth.CredentialsCache),
 		admin.CreatedRoleVerb.By(a.createdRoles), admin.KeepSuperusersVerb.By(a.keepSuperusers),
+		admin.Do(admin.ResetPasswordVerb, a.resetPassword),
 	}
 }
 

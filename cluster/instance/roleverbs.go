@@ -2,8 +2,11 @@ package instance
 
 import (
 	"context"
+	"errors"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
+	"github.com/helenusdb/helenus/cql"
 )
 
 // This file has the verbs that read and write the stored roles.
@@ -24,4 +27,12 @@ func (a *authCaches) keepSuperusers(ctx context.Context, x admin.KeepArguments) 
 	}
 	kept.Roles, err = a.roles.KeepSuperusers(ctx)
 	return kept, err
+}
+
+func (a *authCaches) resetPassword(ctx context.Context, x admin.NewPassword) error {
+	err := a.roles.ResetPassword(ctx, x.Role, x.Hash)
+	if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeInvalid {
+		return operations.Refused("%s", e.Message)
+	}
+	return err
 }

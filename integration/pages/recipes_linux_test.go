@@ -268,11 +268,7 @@ var recipes = []struct {
 	{"a lost password", func(r *ring) {
 		r.password = "a-new-one"
 		hash := strings.TrimSpace(r.run(r.recipe("helenus hash-password -i -"), r.password))
-		r.down(1, syscall.SIGTERM)
-		r.up(1, r.recipe("HELENUS_AUTHENTICATOR=AllowAllAuthenticator")+" "+usual(1))
-		r.run("cqlsh", r.recipe("CONSISTENCY ALL")+";"+r.recipe("UPDATE system_auth.roles SET salted_hash = 'HASH' WHERE role = 'cassandra'", "HASH", hash)+";")
-		r.down(1, syscall.SIGTERM)
-		r.up(1, protected+usual(1))
+		r.on(1, r.recipe("nodetool resetpassword cassandra 'HASH'", "HASH", hash))
 	}},
 	{"a damaged SSTable", func(r *ring) {
 		r.restart(2, fmt.Sprintf(damageData, "shop/orders"))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/types"
 )
@@ -118,5 +119,24 @@ func (m *Manager) PutRole(ctx context.Context, name, password string, login, sup
 	defer m.Forget()
 	_, err = m.own.ask(ctx, "INSERT INTO system_auth.roles (role, is_superuser, can_login, salted_hash) VALUES (?, ?, ?, ?)",
 		[]byte(name), types.AppendBool(nil, superuser), types.AppendBool(nil, login), []byte(hash))
+	return err
+}
+
+// ResetPassword gives an existing role the password whose bcrypt hash is given, on behalf of the node's operator.
+func (m *Manager) ResetPassword(ctx context.Context, name, hash string) error {
+	if err := auth.CheckHash(hash, auth.MaxCost); err != nil {
+		return cql.Invalidf("The hash is not one that helenus hash-password prints")
+	}
+	r, exists, err := m.role(ctx, name)
+	switch {
+	case err != nil:
+		return err
+	case !exists:
+		return cql.Invalidf("%s doesn't exist", name)
+	case !r.CanLogin:
+		return cql.Invalidf("%s is not permitted to log in, so a password would not help", name)
+	}
+	defer m.Forget()
+	_, err = m.own.ask(ctx, "UPDATE system_auth.roles SET salted_hash = ? WHERE role = ?", []byte(hash), []byte(name))
 	return err
 }

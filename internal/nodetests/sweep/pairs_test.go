@@ -317,7 +317,7 @@ var spared = map[string]string{
 		"enablegossip disablegossip enablebinary disablebinary",
 	"they concern the requests of clients": "queries cancelquery disconnect topqueries diagnose",
 	"they concern logins": "invalidatecidrpermissionscache updatecidrgroup dropcidrgroup reloadcidrgroupscache setauthcacheconfig invalidaterolescache " +
-		"invalidatecredentialscache invalidatenetworkpermissionscache invalidatepermissionscache keepsuperusers createdrole",
+		"invalidatecredentialscache invalidatenetworkpermissionscache invalidatepermissionscache keepsuperusers createdrole resetpassword",
 	"they concern files that belong to no table": "enablehandoff disablehandoff pausehandoff resumehandoff enablehintsfordc disablehintsfordc " +
 		"setmaxhintwindow sethintedhandoffthrottlekb truncatehints cdcrelease restorefeed",
 	"they reach tables only by plain writes":                        "replaybatchlog migrationstep holdtransactions feedpull",
