@@ -103,9 +103,12 @@ func (a *admission) finish(ctx context.Context, n *node.Node, beforeWait func() 
 		}
 		a.announce(lines)
 	}
-	if !a.cfg.Protections.Untold || !a.cfg.LoginsUnnamed() {
+	if !a.cfg.LoginsUnnamed() {
 		a.cfg.Protections.Untold = false
 		return nil
+	}
+	if !a.cfg.Protections.Untold {
+		return a.followOthers(ctx, n)
 	}
 	var reminded time.Time
 	for {
@@ -125,6 +128,18 @@ func (a *admission) finish(ctx context.Context, n *node.Node, beforeWait func() 
 			return err
 		}
 	}
+}
+
+// followOthers turns logins on if all running members have them, so that a start without logins does not leave one node open for good.
+func (a *admission) followOthers(ctx context.Context, n *node.Node) error {
+	if a.cfg.Protections.IsRevoked("authenticator") || !n.HasPeers() {
+		return nil
+	}
+	members, err := n.LoginsOfOthers(ctx)
+	if err != nil || len(members) == 0 {
+		return err
+	}
+	return a.inherit(members)
 }
 
 // askForLogins returns the settings of the members that serve clients, or else those that the stored roles show.

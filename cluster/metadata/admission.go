@@ -1,5 +1,12 @@
 package metadata
 
+import (
+	"context"
+	"net/netip"
+
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
 // Admission has a say before a new node founds or joins a cluster, or is restored. An error ends the start, and leaves the cluster
 // unchanged. The Machine calls the methods on its own goroutine.
 type Admission interface {
@@ -24,11 +31,36 @@ func (m *Machine) admit(seed *discovery, answers []*discovery) error {
 	if m.opts.Admission == nil {
 		return nil
 	}
-	var members []map[string]string
-	for _, d := range append([]*discovery{seed}, answers...) {
-		if d != nil && d.Logins != nil && d.Cluster != nil && d.Cluster.ID == seed.Cluster.ID {
+	return m.opts.Admission.Join(loginsIn(append([]*discovery{seed}, answers...), seed.Cluster.ID))
+}
+
+// loginsIn returns the Logins in those answers that come from a cluster's nodes.
+func loginsIn(answers []*discovery, cluster schema.UUID) (members []map[string]string) {
+	for _, d := range answers {
+		if d != nil && d.Logins != nil && d.Cluster != nil && d.Cluster.ID == cluster {
 			members = append(members, d.Logins)
 		}
 	}
-	return m.opts.Admission.Join(members)
+	return members
+}
+
+// LoginsOfOthers asks the other members for the results of their Admission.Logins. It asks only members that have answered since this
+// node's start, so that a dead one causes no delay.
+func (s *Service) LoginsOfOthers(ctx context.Context) ([]map[string]string, error) {
+	done := make(chan []map[string]string, 1)
+	s.on(func(m *Machine) {
+		var at []netip.AddrPort
+		for _, n := range m.roll.others() {
+			if _, present := m.roll.present[n.ID]; present {
+				at = append(at, n.Internode)
+			}
+		}
+		m.discoverAll(at, func(answers []*discovery) { done <- loginsIn(answers, m.state.Cluster.ID) })
+	})
+	select {
+	case members := <-done:
+		return members, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/report"
 	"github.com/helenusdb/helenus/cluster/admin/sampling"
@@ -142,6 +144,11 @@ func (n *Node) logins() map[string]string {
 		return nil
 	}
 	return n.opts.Admission.Logins()
+}
+
+// LoginsOfOthers returns the settings for logins of each other member that is running and knows them.
+func (n *Node) LoginsOfOthers(ctx context.Context) ([]map[string]string, error) {
+	return n.meta.LoginsOfOthers(ctx)
 }
 
 // Datacenters returns the names of all data centers.

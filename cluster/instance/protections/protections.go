@@ -32,6 +32,8 @@ type Given struct {
 	stock   map[string]bool
 	// kept holds the protections that no setting has asked for, and that are on because the node or its cluster had them before.
 	kept map[string]Entry
+	// revoked lists the protections of the last start about which the operator has decided anew.
+	revoked []string
 }
 
 // Source is the kind of place that gives a setting its value.

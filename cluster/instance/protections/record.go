@@ -98,6 +98,14 @@ func (g *Given) Unrevoked(fsys vfs.FS, dir string) (map[string]Entry, error) {
 	if _, found := r.entries[untoldEntry]; found {
 		g.Untold = true
 	}
-	maps.DeleteFunc(r.entries, func(name string, e Entry) bool { return g.Names(name) || g.stock[name] && g.HasFileOf(e) })
+	for name, e := range r.entries {
+		if g.Names(name) || (g.stock[name] && g.HasFileOf(e)) {
+			g.revoked = append(g.revoked, name)
+			delete(r.entries, name)
+		}
+	}
 	return r.entries, err
 }
+
+// IsRevoked reports whether Unrevoked has left out a protection of the last start.
+func (g *Given) IsRevoked(name string) bool { return slices.Contains(g.revoked, name) }

@@ -43,6 +43,7 @@ type cluster struct {
 	superuser string
 	members   []*machine
 	// opened holds the nodes at which the operator has turned logins off, and those that have joined beside such a node without settings.
+	// A node leaves it when it starts with its settings, or as the only such node.
 	opened   map[*machine]bool
 	machines int
 }
@@ -188,7 +189,8 @@ func (c *cluster) step() {
 	default:
 		m = c.add(m, kind == "replace", complete)
 	}
-	if complete {
+	othersOpen := slices.ContainsFunc(c.members, func(x *machine) bool { return x != m && c.opened[x] })
+	if complete || (kind != "turn off" && len(c.members) > 1 && !othersOpen) {
 		delete(c.opened, m)
 	}
 }

@@ -40,3 +40,41 @@ func TestResetPassword(t *testing.T) {
 		}
 	})
 }
+
+// TestMemberTakesLoginsOfOthers restarts a node of a ring without settings, after it has run without logins.
+func TestMemberTakesLoginsOfOthers(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		logins := settings{file: "authenticator: PasswordAuthenticator\nauthorizer: CassandraAuthorizer\nsystem_auth_replicas: 3\n"}
+		off := variables("authenticator", "AllowAllAuthenticator")
+		a, b, c := newMachine(t, 1), newMachine(t, 2), newMachine(t, 3)
+		for _, m := range []*machine{a, b, c} {
+			m.start(a, logins)
+		}
+		time.Sleep(30 * time.Second) // the roles get their replicas
+		a.must("cassandra", createAnn)
+		restart := func(m *machine, s settings, open bool, why string) {
+			t.Helper()
+			if m.stop().start(a, s).isOpen() != open {
+				t.Fatalf("%s: want open = %t:\n%s", why, open, m.log.String())
+			}
+		}
+		restart(c, settings{file: stockLines}, true, "the line of the file is changed back")
+		restart(c, off, true, "a variable turns logins off")
+		restart(b, off, true, "a variable turns logins off")
+		restart(c, settings{}, true, "one other node has no logins")
+
+		b.stop()
+		restart(c, settings{}, false, "the only running node has logins")
+		time.Sleep(10 * time.Second)
+		c.must("ann", ping)
+		if _, err := c.ask("ann", createKeyspace); err == nil {
+			t.Error("the authorizer is off")
+		}
+		a.stop()
+		restart(c, settings{}, false, "the node has kept what it took")
+		c.stop()
+		if !b.start(a, settings{}).isOpen() {
+			t.Error("a node has logins although no other one is running")
+		}
+	})
+}
