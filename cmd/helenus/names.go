@@ -3,6 +3,7 @@ package main
 import (
 	"strings"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/earlystop"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/probe"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/sstablecmd"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/startcmd"
@@ -10,7 +11,11 @@ import (
 
 // calledAs chooses what to run by the name under which the program was called. Links to the program can thus replace Cassandra's programs.
 func calledAs(name string, args []string) int {
-	switch name = strings.TrimSuffix(name, ".exe"); name {
+	name = strings.TrimSuffix(name, ".exe")
+	if !servesNode(name, args) {
+		earlystop.End()
+	}
+	switch name {
 	case "cassandra":
 		return startcmd.RunAsCassandra(args, run)
 	case "nodetool", "cqlsh":
@@ -26,4 +31,12 @@ func calledAs(name string, args []string) int {
 		return tool.Run(name, args, run)
 	}
 	return run(args)
+}
+
+// servesNode reports whether a call is for a command of the package startcmd. Those call earlystop.End themselves.
+func servesNode(name string, args []string) bool {
+	if name == "helenus" && len(args) > 0 {
+		return args[0] == "start" || args[0] == "cassandra"
+	}
+	return name == "cassandra"
 }

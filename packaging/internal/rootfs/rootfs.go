@@ -147,8 +147,9 @@ func (t *tree) tools(home string) {
 			link = "/usr/local/lib/helenus/org.apache.cassandra.service.CassandraDaemon/cassandra"
 		}
 		t.link(program, link)
-		// Debian's sh would drop the variables with a dot in their names, which set the options of a block.
-		t.file(home+"/"+tool, 0o755, 0, "#!/bin/bash\nexec "+link+" \"$@\"\n")
+		// Debian's sh would drop the variables with a dot in their names, which set the options of a block. A container's first process
+		// gets only the signals that it traps.
+		t.file(home+"/"+tool, 0o755, 0, "#!/bin/bash\ntrap 'exit 143' TERM\nexec "+link+" \"$@\"\n")
 	}
 }
 

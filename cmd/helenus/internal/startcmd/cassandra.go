@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/earlystop"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/noeffect"
@@ -83,6 +84,7 @@ func CassandraCommand(version string) *cobra.Command {
 		// A container may be stopped while cassandra-env.sh runs.
 		ctx, stop := signal.NotifyContext(cmd.Context(), cli.Endings()...)
 		defer stop()
+		earlystop.End()
 		cmd.SetContext(ctx)
 		defined, err := inheritedProperties(ctx, f.image)
 		if ctx.Err() != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/protections"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/earlystop"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/management"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/volume"
@@ -115,6 +116,7 @@ func NodeCommand(f *Flags) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		ctx, stop := signal.NotifyContext(cmd.Context(), cli.Endings()...)
 		defer stop()
+		earlystop.End()
 		if err := handOver(ctx, cmd, f); err != nil {
 			return err
 		}

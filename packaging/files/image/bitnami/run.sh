@@ -1,5 +1,6 @@
 #!/bin/bash
 # Runs the node in the foreground, after it has stopped a node that setup.sh has started.
+trap 'exit 143' TERM # a container's first process gets only the signals that it traps
 if [ -n "${VIA_HELENUS_ENTRY_POINT:-}" ]; then
 	exit 0 # the caller is an init script, so the node runs already
 fi
