@@ -102,6 +102,17 @@ func TestCassandra(t *testing.T) {
 	}
 }
 
+// TestUnwritablePidFile checks that only Cassandra's flag lets a node start without its file of the process id.
+func TestUnwritablePidFile(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	pid, cmd := filepath.Join(t.TempDir(), "missing", "pid"), command(t)
+	args, env := named(t, "cassandra", "-f", "-p", pid, "--memory", "--port", "0", "--admin-port", "0")
+	cmd.Args, cmd.Env = args, append(cmd.Env, env...)
+	mustMatch(t, start(t, cmd).stop(t), "process id is not written")
+	fails(t, "file of the process id", "start", "--pid-file", pid, "--memory", "--port", "0", "--admin-port", "0")
+}
+
 // TestCommitOf checks how a binary knows its commit, however it was built.
 func TestCommitOf(t *testing.T) {
 	vcs := func(s ...string) (list []debug.BuildSetting) {

@@ -79,7 +79,7 @@ func CassandraCommand(version string) *cobra.Command {
 		f.logDir = os.Getenv(image.Prefix + "LOG_DIR")
 		_ = *root // accepted and ignored: Helenus may run as root
 		if *pidFile != "" {
-			f.pidFile = *pidFile
+			f.pidFile, f.pidFileOptional = *pidFile, true
 		}
 		// A container may be stopped while cassandra-env.sh runs.
 		ctx, stop := signal.NotifyContext(cmd.Context(), cli.Endings()...)

@@ -29,14 +29,27 @@ func RunAsCassandra(args []string, run func([]string) int) int {
 		return run(append([]string{"cassandra"}, args...))
 	}
 	args = append([]string{"cassandra", "--" + EntryFlag}, args...)
+	log := slog.New(instance.NewLogHandler(logOutput(kind)))
 	if kind.Traits().HasModel {
 		defer outliveQuit()()
+		args = withoutStrayOptions(args, log)
 	}
-	if err := cmp.Or(kind, image.Small).Enter(slog.New(instance.NewLogHandler(logOutput(kind)))); err != nil {
+	if err := cmp.Or(kind, image.Small).Enter(log); err != nil {
 		fmt.Fprintf(os.Stderr, "helenus: %v%s\n", err, ContainerAdvice(args, err))
 		return 1
 	}
 	return run(args)
+}
+
+// withoutStrayOptions returns the arguments of `helenus cassandra` without those of dropStrayOptions, and warns of each.
+func withoutStrayOptions(args []string, log *slog.Logger) []string {
+	cmd := CassandraCommand("")
+	cmd.InitDefaultHelpFlag()
+	kept, dropped := dropStrayOptions(cmd.Flags(), args)
+	for _, option := range dropped {
+		log.Warn("The option " + option + " is unknown, and has no effect")
+	}
+	return kept
 }
 
 // logOutput returns where a node logs. Scripts search the stdout of Cassandra's images.

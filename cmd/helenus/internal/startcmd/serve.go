@@ -48,10 +48,14 @@ func Serve(ctx context.Context, cfg *config.Config, f *Flags, log *slog.Logger) 
 		garbage.Go(func() { b.WatchContainer(watching, log) })
 	}
 	if f.pidFile != "" {
-		if err := os.WriteFile(f.pidFile, []byte(strconv.Itoa(os.Getpid())), 0o644); err != nil {
+		switch err := os.WriteFile(f.pidFile, []byte(strconv.Itoa(os.Getpid())), 0o644); {
+		case err == nil:
+			defer os.Remove(f.pidFile)
+		case f.pidFileOptional:
+			log.Warn("The file of the process id is not written", slog.Any("reason", err))
+		default:
 			return fmt.Errorf("file of the process id: %w", err)
 		}
-		defer os.Remove(f.pidFile)
 	}
 	startup, remove, err := startupFiles(f.startupCQL)
 	if err != nil {

@@ -39,6 +39,8 @@ type Flags struct {
 	home, logDir string     // Cassandra's folders for data and system.log
 	properties   []property // the -D settings
 	defined      []string   // all system properties, as NAME=VALUE
+	// pidFileOptional lets the node start although it cannot write pidFile, as Cassandra's start script does.
+	pidFileOptional bool
 	// warnings holds the warnings about the command line.
 	warnings []string
 	// image is the kind of container image whose node the program runs, or "".
