@@ -153,6 +153,7 @@ func (m *Machine) discovered(r *messaging.Request, reply func([]byte, error)) {
 	d := m.describe(c.Members)
 	switch {
 	case err != nil:
+		m.askedBy(r.From)
 		d.HasData = m.opts.HasData != nil && m.state != nil && m.opts.HasData(m.state.Schema)
 		d.Complete = m.state != nil && !slices.ContainsFunc(m.roll.others(), m.roll.isMissing)
 		if m.opts.NamedSeeds != nil {

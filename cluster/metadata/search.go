@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -51,6 +52,8 @@ type search struct {
 	// waitsFor is the logged reason why the cluster has put this node off.
 	waitsFor string
 	began    time.Time
+	// outranked is when a new node with a better claim has last answered or asked. It is zero if none has.
+	outranked time.Time
 	// blocked is when this node first found that a member is registered at its address.
 	blocked time.Time
 	// callers holds the addresses of members of any cluster that have called this node.
@@ -83,6 +86,14 @@ func (m *Machine) Knock(from netip.AddrPort, sameName bool) {
 		}
 	} else if sameName && m.state != nil && m.halted == nil {
 		m.namesakes.watchCaller(from)
+	}
+}
+
+// askedBy notes a question from a node that is not a member of this node's cluster. The first seed asks the others before it founds a
+// cluster, and may do both between two rounds of this node's search.
+func (m *Machine) askedBy(from netip.AddrPort) {
+	if s := m.searching; s != nil && m.state == nil && m.claim() == aSeed && from == m.opts.Seeds[0] {
+		s.outranked = m.env.Now()
 	}
 }
 
@@ -153,7 +164,7 @@ func (m *Machine) consider(s *search, seeds []netip.AddrPort, answers []*discove
 		if d == nil {
 			missing = append(missing, seeds[i])
 		} else if d.Claim > own || d.Claim == own && slices.Compare(d.Host[:], m.disk.host[:]) < 0 {
-			first = false
+			first, s.outranked = false, m.env.Now()
 		}
 	}
 	if len(missing) > 0 {
@@ -161,6 +172,10 @@ func (m *Machine) consider(s *search, seeds []netip.AddrPort, answers []*discove
 		wait = max(wait, map[claim]time.Duration{firstSeed: firstPatience, aSeed: seedPatience}[own])
 	}
 	wait -= m.env.Now().Sub(s.began)
+	// A seed does not answer while it writes the first metadata of its cluster, so its silence counts only from its last sign of life.
+	if len(missing) > 0 && !s.outranked.IsZero() {
+		wait = max(wait, seedPatience-m.env.Now().Sub(s.outranked))
+	}
 	switch {
 	case first && wait <= 0:
 		s.done(m.found())
@@ -170,13 +185,26 @@ func (m *Machine) consider(s *search, seeds []netip.AddrPort, answers []*discove
 		m.searchIn(s, searchAgain)
 	default:
 		if s.rounds%complainEvery == 0 && m.opts.StableName != "" {
-			m.opts.Log.Warn("Waiting for all seeds: with a stable_name, a cluster begins only when none of them is silent", slog.Any("silent", missing))
+			m.opts.Log.Warn("Waiting for all seeds: with a stable_name, a cluster begins only when none of them is silent", slog.String("silent", describeSeeds(missing)))
 		} else if s.rounds%complainEvery == 0 {
 			m.opts.Log.Warn("Waiting for a cluster: no seed has one, and no member has called. Start a seed, or give --seeds a node of the cluster",
-				slog.Any("silent", missing))
+				slog.String("silent", describeSeeds(missing)))
 		}
 		m.again(s)
 	}
+}
+
+// describeSeeds lists seeds for the log. A seed whose name does not resolve has an invalid address.
+func describeSeeds(seeds []netip.AddrPort) string {
+	var texts []string
+	for _, a := range seeds {
+		if a.IsValid() {
+			texts = append(texts, a.String())
+		} else {
+			texts = append(texts, "a name that does not resolve")
+		}
+	}
+	return strings.Join(texts, ", ")
 }
 
 func (m *Machine) again(s *search) {

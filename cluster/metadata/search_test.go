@@ -2,12 +2,14 @@ package metadata
 
 import (
 	"fmt"
+	"log/slog"
 	"net/netip"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -195,5 +197,53 @@ func TestAddressOfSilentMember(t *testing.T) {
 		if r.await("the start ends", time.Minute, func() bool { return n.joined || n.err != nil }); (n.err == nil) != joins {
 			t.Errorf("with the seed %v, the start ends with: %v", seed, n.err)
 		}
+	}
+}
+
+// TestSlowFirstSeed starts the first seed shortly before the second one would found a cluster. The first seed then falls silent, as it does
+// while it writes its first metadata to a slow disk. The second seed may found a cluster only if that silence lasts.
+func TestSlowFirstSeed(t *testing.T) {
+	for name, c := range map[string]struct{ onlyAsks, dies bool }{"it answers": {}, "it only asks": {onlyAsks: true}, "it dies": {dies: true}} {
+		t.Run(name, func(t *testing.T) {
+			for seed := range simulator.Seeds(t, 3) {
+				r := newRing(t, seed, 3)
+				first, second := r.nodes[0], r.nodes[1]
+				first.host.Crash()
+				r.restart(1)
+				r.restart(2)
+				r.world.Run(seedPatience - 8*time.Second)
+				if c.onlyAsks {
+					first.host.Restart()
+					first.host.Call(addr(1), messaging.Message{Verb: messaging.Discover, Timeout: time.Second}, func([]byte, error) {})
+				} else {
+					r.restart(0, func(o *Options) { o.Listen, o.Seeds = time.Minute, o.Seeds[:1] }) // it asks nobody
+				}
+				r.world.Run(2 * time.Second)
+				first.host.Crash()
+				r.world.Run(12 * time.Second)
+				if second.joined {
+					t.Fatal("the second seed has founded a cluster")
+				}
+				if c.dies {
+					r.await("the second seed founds a cluster", seedPatience, func() bool { return second.joined })
+					continue
+				}
+				r.restart(0)
+				r.await("one cluster", 30*time.Second, r.whole)
+			}
+		})
+	}
+}
+
+func TestUnresolvedSeedIsNamed(t *testing.T) {
+	var log strings.Builder
+	r := newRing(t, 2, 2)
+	r.nodes[0].host.Crash()
+	r.restart(1, func(o *Options) {
+		o.Seeds, o.Log = []netip.AddrPort{addr(0), {}}, slog.New(slog.NewTextHandler(&log, nil))
+	})
+	r.await("a complaint", 2*time.Minute, func() bool { return strings.Contains(log.String(), "Waiting for a cluster") })
+	if want := addr(0).String() + ", a name that does not resolve"; !strings.Contains(log.String(), want) {
+		t.Errorf("the log lacks %q: %s", want, &log)
 	}
 }
