@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/internal/event"
 )
 
@@ -31,10 +32,26 @@ func (r *Instance) obeyHalts(ctx context.Context) {
 			}
 			if cancel(); h.Die {
 				select {
-				case r.native.failed <- h.Err:
+				case r.native.failed <- r.noteSuperfluous(ctx, h.Err):
 				default: // the process is ending already
 				}
 			}
 		}
 	}
+}
+
+// SuperfluousError is the failure of a node that has founded a second cluster by accident, and has never had a user's schema or role.
+// Nothing is lost if that node starts again with an empty folder.
+type SuperfluousError struct{ error }
+
+// noteSuperfluous turns the reason for a halt into a SuperfluousError, if it is one. Clients must have been stopped.
+func (r *Instance) noteSuperfluous(ctx context.Context, reason error) error {
+	if _, unused := errors.AsType[metadata.UnusedError](reason); !unused {
+		return reason
+	}
+	only, err := r.native.roles.HasOnlyFirstRole(ctx)
+	if !only {
+		return errors.Join(reason, err)
+	}
+	return SuperfluousError{reason}
 }

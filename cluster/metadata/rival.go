@@ -21,8 +21,16 @@ func (m *Machine) mustYield(d *discovery) bool {
 // yield stops the node. It marks the folder, so that an automatic restart does not serve the empty cluster again.
 func (m *Machine) yield(rival netip.AddrPort) {
 	m.life.Rival, m.life.NoRows = rival, true
-	m.halt(errors.Join(m.rivalled(), m.life.save()))
+	err := errors.Join(m.rivalled(), m.life.save())
+	if m.founded && m.hasOtherSeeds() && m.state.Schema.Epoch == m.opts.Base.Epoch {
+		err = UnusedError{err}
+	}
+	m.halt(err)
 }
+
+// UnusedError is the error of a node that stops in favour of a rival, if it has other seeds, and has founded its cluster in this run and
+// never changed the schema. With an empty folder, such a node would join the rival.
+type UnusedError struct{ error }
 
 // reviewRival removes the mark of a rival from a folder that may have rows, or that has left the address which the rival called. The
 // storage engine is not open yet. So a folder that an earlier version has marked counts as having rows if it has a user's table.

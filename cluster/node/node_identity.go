@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -53,7 +54,10 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 		m.StableName, m.StayInDefaultRack, m.Rejoins = p.StableName, p.StayInDefaultRack, p.Rejoins
 		m.SeedsByName, m.NamedSeeds = p.SeedsByName, p.NamedSeeds
 		m.Up, m.Halt = n.net.Alive, func(err error) {
-			n.life.Expel()
+			// A node without peers and tables has nothing to fence off, and must still read its roles to find out whether it may start anew.
+			if _, unused := errors.AsType[metadata.UnusedError](err); !unused {
+				n.life.Expel()
+			}
 			if !n.disks.dying.Swap(true) {
 				n.disks.halts <- Halt{Err: err, Die: true}
 			}

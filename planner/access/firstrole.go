@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -139,4 +140,14 @@ func (m *Manager) ResetPassword(ctx context.Context, name, hash string) error {
 	defer m.Forget()
 	_, err = m.own.ask(ctx, "UPDATE system_auth.roles SET salted_hash = ? WHERE role = ?", []byte(hash), []byte(name))
 	return err
+}
+
+// HasOnlyFirstRole reports whether nobody has created a role, or has changed the login of the role that the cluster began with.
+func (m *Manager) HasOnlyFirstRole(ctx context.Context) (bool, error) {
+	rows, err := m.own.ask(ctx, "SELECT writetime(can_login), writetime(salted_hash) FROM system_auth.roles")
+	// Nodes write the first role with a timestamp of at most 1.
+	byNode := func(timestamp []byte) bool {
+		return len(timestamp) == 8 && int64(binary.BigEndian.Uint64(timestamp)) <= 1
+	}
+	return err == nil && !slices.ContainsFunc(rows, func(row [][]byte) bool { return !byNode(row[0]) || !byNode(row[1]) }), err
 }

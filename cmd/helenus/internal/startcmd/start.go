@@ -138,13 +138,10 @@ func NodeCommand(f *Flags) *cobra.Command {
 			}
 			return configure(f, fs, given, slog.New(slog.DiscardHandler))
 		}
-		switch {
-		case f.image != "" && image.IsManaged():
+		if f.image != "" && image.IsManaged() {
 			return serveManaged(ctx, cfg, f, log)
-		case f.rejoin:
-			return serveOrRejoin(ctx, cfg, f, log)
 		}
-		return Serve(ctx, cfg, f, log)
+		return serveOrRejoin(ctx, cfg, f, log)
 	}
 	return cmd
 }
