@@ -123,6 +123,7 @@ func composeFile(password string) func(*engine) error {
 			Services map[string]struct {
 				Environment map[string]*string
 				Volumes     []string
+				Command     []string
 			}
 		}
 		if err := readDocument("compose.yaml", &file); err != nil {
@@ -131,6 +132,15 @@ func composeFile(password string) func(*engine) error {
 		k := cluster{hosts: slices.Sorted(maps.Keys(file.Services)), probe: e.config.Healthcheck.Test[1:], want: "Compose", password: password}
 		service := file.Services[k.hosts[0]]
 		_, k.volume, _ = strings.Cut(service.Volumes[0], ":")
+		secret, err := os.MkdirTemp(e.dir, "secret-")
+		if err == nil {
+			err = os.Chmod(secret, 0o755)
+		}
+		if err != nil {
+			return err
+		}
+		k.command, k.volumes = composeCommand(service.Command), map[string]string{"/secret": secret}
+		delete(service.Environment, "HELENUS_STABLE_NAME") // each service has its own, and composeSteps uses them
 		for name, value := range service.Environment {
 			if value != nil {
 				k.env = append(k.env, name+"="+*value)

@@ -24,8 +24,8 @@ func newProject(e *engine, files ...string) (*project, error) {
 	return &project{engine: e, dir: dir, files: files}, err
 }
 
-// service returns what the files say of node i. The shell has the given variables.
-func (p *project) service(i int, shell map[string]string) (spec, error) {
+// service returns what the files say of node i.
+func (p *project) service(i int) (spec, error) {
 	address := fmt.Sprint("127.0.0.", i)
 	s := spec{volumes: map[string]string{}, files: map[string]string{"/etc/hosts": "127.0.0.1 localhost node1\n127.0.0.2 node2\n127.0.0.3 node3\n"}}
 	env := map[string]string{}
@@ -34,17 +34,19 @@ func (p *project) service(i int, shell map[string]string) (spec, error) {
 			Services map[string]struct {
 				Environment map[string]*string
 				Volumes     []string
+				Command     []string
 			}
 		}
 		if err := readDocument(name, &file); err != nil {
 			return s, err
 		}
 		service := file.Services[fmt.Sprint("node", i)]
+		if service.Command != nil {
+			s.command = composeCommand(service.Command)
+		}
 		for variable, value := range service.Environment {
 			if value != nil {
 				env[variable] = *value
-			} else if shell[variable] != "" {
-				env[variable] = shell[variable]
 			}
 		}
 		for _, mount := range service.Volumes {
@@ -65,10 +67,18 @@ func (p *project) service(i int, shell map[string]string) (spec, error) {
 	return s, nil
 }
 
+// composeCommand returns a command of a compose file as its container gets it.
+func composeCommand(words []string) (command []string) {
+	for _, word := range words {
+		command = append(command, strings.ReplaceAll(word, "$$", "$"))
+	}
+	return command
+}
+
 // up starts some nodes, and waits until they are ready.
-func (p *project) up(shell map[string]string, numbers ...int) error {
+func (p *project) up(numbers ...int) error {
 	for _, i := range numbers {
-		s, err := p.service(i, shell)
+		s, err := p.service(i)
 		if err != nil {
 			return err
 		}
@@ -97,34 +107,27 @@ func (p *project) removeVolumes(names ...string) (err error) {
 	return err
 }
 
-// manualLine matches the commands of docs/containers.md that run in a container of node1.
-var manualLine = regexp.MustCompile(`(?m)^    docker compose (?:exec|run --rm) node1 (.*)$`)
+// manualLine matches the commands of docs/containers.md that back up and restore.
+var manualLine = regexp.MustCompile(`(?m)^    docker compose exec node1 (.* /shared/backups)$`)
 
 // composeSteps follows the steps of docs/containers.md that back up, restore, and replace a node.
 func composeSteps(e *engine) error {
 	page, err := os.ReadFile("../docs/containers.md")
 	lines := manualLine.FindAllStringSubmatch(string(page), -1)
-	if len(lines) != 4 {
-		return errors.Join(errors.New("the page does not have the four commands"), err)
+	if len(lines) != 2 {
+		return errors.Join(errors.New("the page does not have the two commands"), err)
 	}
-	makeToken, backUp, restore, status := lines[0][1], lines[1][1], lines[2][1], lines[3][1]
-	p, err := newProject(e, "compose.yaml", "compose.backup.yaml")
+	backUp, restore := lines[0][1], lines[1][1]
+	p, err := newProject(e, "compose.yaml")
 	if err != nil {
 		return err
 	}
 	inNode1 := func(line, want string) func() error {
 		return func() error { return p.nodes[1].await(want, "sh", "-c", line) }
 	}
-	upAll := func() error { return p.up(nil, 1, 2, 3) }
+	upAll := func() error { return p.up(1, 2, 3) }
 	hasRow := func() error { return p.nodes[3].await("written", "cqlsh", "-e", "CONSISTENCY ALL;"+written) }
 	for i, step := range []func() error{
-		func() error {
-			s, err := p.service(1, nil)
-			if s.command = []string{"sh", "-c", makeToken}; err == nil {
-				_, err = e.finish(s)
-			}
-			return err
-		},
 		upAll, p.fill, inNode1(backUp, ""),
 		e.stopAll, func() error { return p.removeVolumes("node1", "node2", "node3") }, upAll, inNode1(restore, "is restored"), hasRow,
 		func() error {
@@ -132,8 +135,8 @@ func composeSteps(e *engine) error {
 			e.running = e.running[:2]
 			return errors.Join(lost.stopAll(), p.removeVolumes("node3"))
 		},
-		inNode1(status, "DN  127.0.0.3"),
-		func() error { return p.up(map[string]string{"HELENUS_REPLACE_ADDRESS": "127.0.0.3"}, 3) }, hasRow,
+		inNode1("nodetool status", "DN  127.0.0.3"),
+		func() error { return p.up(3) }, hasRow,
 	} {
 		if err := step(); err != nil {
 			return fmt.Errorf("step %d: %w", i+1, err)
@@ -146,7 +149,7 @@ func composeSteps(e *engine) error {
 func composeForHost(e *engine) error {
 	p, err := newProject(e, "compose.yaml", "compose.host.yaml")
 	if err == nil {
-		err = p.up(nil, 1, 2, 3)
+		err = p.up(1, 2, 3)
 	}
 	if err != nil {
 		return err
