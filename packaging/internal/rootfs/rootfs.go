@@ -139,6 +139,8 @@ func (s Source) Bitnami(stock string) ([]archive.Entry, error) {
 // tools adds Cassandra's programs below its home folder. They are scripts, because users run them with sh. Each runs the program through a
 // link, whose name chooses the tool and names the process.
 func (t *tree) tools(home string) {
+	// Debian's profile sets PATH anew in a login shell.
+	t.file("/etc/profile.d/cassandra.sh", 0o644, 0, "PATH="+home+"/bin:$PATH\n")
 	for tool := range strings.FieldsSeq(`bin/cassandra bin/cqlsh bin/nodetool bin/sstableloader bin/sstablescrub bin/sstableutil bin/sstableverify
 		tools/bin/sstabledump tools/bin/sstableexpiredblockers tools/bin/sstablelevelreset tools/bin/sstablemetadata tools/bin/sstablepartitions
 		tools/bin/sstablerepairedset tools/bin/sstablesplit`) {
