@@ -111,7 +111,7 @@ func (d *delivery) open(ctx context.Context) (err error) {
 	}
 	dir, err := os.MkdirTemp(d.TempDir, "helenus-restore-")
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: give --temp-dir a folder that can be written", err)
 	}
 	d.dir = filepath.ToSlash(dir)
 	return parallel(ctx, d.jobs, len(d.inputs), func(ctx context.Context, i int) error { return d.openInput(ctx, d.inputs[i]) })

@@ -62,6 +62,15 @@ func TestRolesAreRestoredOnlyWhereNoneWereCreated(t *testing.T) {
 	})
 }
 
+func TestUnwritableTempDirIsNamed(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		store, m := backUpRow(t, "")
+		r := startRig(t, 1, "")
+		o := RestoreOptions{Jobs: 1, TempDir: t.TempDir() + "/missing", Report: quiet()}
+		r.refuses(Restore(harness.Context(t), r.connect(), store, m, o), "give --temp-dir")
+	})
+}
+
 // TestRestoreTellsWhatItCannotBringBack restores a table that was dropped with its permissions, and then one from which a row was deleted.
 func TestRestoreTellsWhatItCannotBringBack(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
