@@ -12,14 +12,23 @@ var (
 	ReloadCIDRGroupsCacheVerb             = declare[Nothing, Nothing]("reloadcidrgroupscache", logged|relayed)
 	GetAuthCacheConfigVerb                = declare[AuthCache, AuthCache]("getauthcacheconfig", relayedReport)
 	SetAuthCacheConfigVerb                = declare[AuthCache, Nothing]("setauthcacheconfig", logged|relayed)
-	KeepSuperusersVerb                    = declare[Nothing, Roles]("keepsuperusers", logged)
-	CreatedRoleVerb                       = declare[Nothing, Roles]("createdrole", 0)
+	KeepSuperusersVerb                    = declare[KeepArguments, Roles]("keepsuperusers", logged)
+	CreatedRoleVerb                       = declare[Nothing, CreatedRoles]("createdrole", 0)
 	InvalidateRolesCacheVerb              = declare[Roles, Nothing]("invalidaterolescache", logged|relayed)
 	InvalidateCredentialsCacheVerb        = declare[Roles, Nothing]("invalidatecredentialscache", logged|relayed)
 	InvalidateNetworkPermissionsCacheVerb = declare[Roles, Nothing]("invalidatenetworkpermissionscache", logged|relayed)
 	InvalidatePermissionsCacheVerb        = declare[Roles, Nothing]("invalidatepermissionscache", logged|relayed)
 	ReloadSSLVerb                         = declare[Nothing, Nothing]("reloadssl", logged|relayed).offered("Signals Cassandra to reload SSL certificates")
 )
+
+// ResetPasswordVerb sets a password without a login to CQL. It gives its caller no new power, because a restore can bring any role.
+var ResetPasswordVerb = declare[NewPassword, Nothing]("resetpassword", logged).offered("Give a role the password whose hash helenus hash-password has printed")
+
+// NewPassword holds the arguments of resetpassword.
+type NewPassword struct {
+	Role string `json:"role" param:"role"`
+	Hash string `json:"hash" param:"hash"`
+}
 
 // AuthCache holds the settings of a cache of roles, permissions or credentials. In a request to change the settings, a nil field keeps its
 // current value.
@@ -34,6 +43,20 @@ type AuthCache struct {
 // Roles is a list of role names. As the argument of a verb, an empty list means all roles.
 type Roles struct {
 	Roles []string `json:"roles,omitempty"`
+}
+
+// CreatedRoles is the answer to createdrole.
+type CreatedRoles struct {
+	// Roles names a few of the roles that users have created.
+	Roles []string `json:"roles,omitempty"`
+	// DefaultLogin says that the role cassandra can log in with the default password. Version 0.5.0 does not tell that.
+	DefaultLogin bool `json:"default_login,omitempty"`
+}
+
+// KeepArguments are the arguments of keepsuperusers.
+type KeepArguments struct {
+	// DefaultAccount also keeps the role cassandra as it is, even if it is missing or cannot log in. Version 0.5.0 refuses this field.
+	DefaultAccount bool `json:"default_account,omitempty"`
 }
 
 // CIDRGroup is a named list of networks.

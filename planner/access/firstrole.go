@@ -2,9 +2,11 @@ package access
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/types"
 )
@@ -119,4 +121,33 @@ func (m *Manager) PutRole(ctx context.Context, name, password string, login, sup
 	_, err = m.own.ask(ctx, "INSERT INTO system_auth.roles (role, is_superuser, can_login, salted_hash) VALUES (?, ?, ?, ?)",
 		[]byte(name), types.AppendBool(nil, superuser), types.AppendBool(nil, login), []byte(hash))
 	return err
+}
+
+// ResetPassword gives an existing role the password whose bcrypt hash is given, on behalf of the node's operator.
+func (m *Manager) ResetPassword(ctx context.Context, name, hash string) error {
+	if err := auth.CheckHash(hash, auth.MaxCost); err != nil {
+		return cql.Invalidf("The hash is not one that helenus hash-password prints")
+	}
+	r, exists, err := m.role(ctx, name)
+	switch {
+	case err != nil:
+		return err
+	case !exists:
+		return cql.Invalidf("%s doesn't exist", name)
+	case !r.CanLogin:
+		return cql.Invalidf("%s is not permitted to log in, so a password would not help", name)
+	}
+	defer m.Forget()
+	_, err = m.own.ask(ctx, "UPDATE system_auth.roles SET salted_hash = ? WHERE role = ?", []byte(hash), []byte(name))
+	return err
+}
+
+// HasOnlyFirstRole reports whether nobody has created a role, or has changed the login of the role that the cluster began with.
+func (m *Manager) HasOnlyFirstRole(ctx context.Context) (bool, error) {
+	rows, err := m.own.ask(ctx, "SELECT writetime(can_login), writetime(salted_hash) FROM system_auth.roles")
+	// Nodes write the first role with a timestamp of at most 1.
+	byNode := func(timestamp []byte) bool {
+		return len(timestamp) == 8 && int64(binary.BigEndian.Uint64(timestamp)) <= 1
+	}
+	return err == nil && !slices.ContainsFunc(rows, func(row [][]byte) bool { return !byNode(row[0]) || !byNode(row[1]) }), err
 }

@@ -100,10 +100,10 @@ func (s Source) Official(stock string) ([]archive.Entry, error) {
 	// This is the path in images of Cassandra 3. It is a copy, because users put wrappers there that call the real entry point.
 	t.script("docker-entrypoint.sh", "/docker-entrypoint.sh")
 	t.folder(0o1777, cassandraID, "/etc/cassandra")
-	for name, text := range settingsFiles(stock) {
+	for name, text := range t.settingsFiles(stock) {
 		t.file("/etc/cassandra/"+name, 0o666, cassandraID, text)
 	}
-	t.file(shippedSettings, 0o644, 0, settingsFiles(stock)["cassandra.yaml"])
+	t.file(shippedSettings, 0o644, 0, t.settingsFiles(stock)["cassandra.yaml"])
 	return t.finish()
 }
 
@@ -118,7 +118,7 @@ func (s Source) Bitnami(stock string) ([]archive.Entry, error) {
 		"\ncluster_name: 'Test Cluster'", "\ncluster_name: 'My Cluster'", "\nnum_tokens: 16", "\nnum_tokens: 256",
 		"\nauthenticator: AllowAll", "\nauthenticator: Password", "\nauthorizer: AllowAll", "\nauthorizer: Cassandra",
 		"\nrpc_address: localhost", "\nrpc_address: 0.0.0.0").Replace(stock)
-	for name, text := range settingsFiles(stock) {
+	for name, text := range t.settingsFiles(stock) {
 		t.file(bitnamiHome+"/conf.default/"+name, 0o664, 0, text)
 		t.file(bitnamiHome+"/conf/"+name, 0o664, 0, text)
 		t.file("/usr/share/helenus/conf/"+name, 0o644, 0, text) // by this copy, the node tells which of the two a user has changed
@@ -139,6 +139,8 @@ func (s Source) Bitnami(stock string) ([]archive.Entry, error) {
 // tools adds Cassandra's programs below its home folder. They are scripts, because users run them with sh. Each runs the program through a
 // link, whose name chooses the tool and names the process.
 func (t *tree) tools(home string) {
+	// Debian's profile sets PATH anew in a login shell.
+	t.file("/etc/profile.d/cassandra.sh", 0o644, 0, "PATH="+home+"/bin:$PATH\n")
 	for tool := range strings.FieldsSeq(`bin/cassandra bin/cqlsh bin/nodetool bin/sstableloader bin/sstablescrub bin/sstableutil bin/sstableverify
 		tools/bin/sstabledump tools/bin/sstableexpiredblockers tools/bin/sstablelevelreset tools/bin/sstablemetadata tools/bin/sstablepartitions
 		tools/bin/sstablerepairedset tools/bin/sstablesplit`) {
@@ -147,8 +149,9 @@ func (t *tree) tools(home string) {
 			link = "/usr/local/lib/helenus/org.apache.cassandra.service.CassandraDaemon/cassandra"
 		}
 		t.link(program, link)
-		// Debian's sh would drop the variables with a dot in their names, which set the options of a block.
-		t.file(home+"/"+tool, 0o755, 0, "#!/bin/bash\nexec "+link+" \"$@\"\n")
+		// Debian's sh would drop the variables with a dot in their names, which set the options of a block. A container's first process
+		// gets only the signals that it traps.
+		t.file(home+"/"+tool, 0o755, 0, "#!/bin/bash\ntrap 'exit 143' TERM\nexec "+link+" \"$@\"\n")
 	}
 }
 
@@ -161,7 +164,7 @@ var latestSettings = strings.NewReplacer(
 		"    target_sstable_size: 1GiB\n    sstable_growth: 0.3333333333333333\n    min_sstable_size: 100MiB")
 
 // settingsFiles returns the files that scripts expect in Cassandra's folder of settings, by name.
-func settingsFiles(stock string) map[string]string {
+func (t *tree) settingsFiles(stock string) map[string]string {
 	const options = "# Helenus reads the -D properties in this file, one in each line. Other options have no effect.\n"
 	// Cassandra's cassandra-env.sh demands HEAP_NEWSIZE beside MAX_HEAP_SIZE unless it finds this collector.
 	const collector = "-XX:+UseG1GC\n"
@@ -170,7 +173,7 @@ func settingsFiles(stock string) map[string]string {
 		"cassandra.yaml":                 stock,
 		"cassandra-rackdc.properties":    rackDC + "#dc_suffix=\n# prefer_local=true\n",
 		"commitlog_archiving.properties": "archive_command=\nrestore_command=\nrestore_directories=\nrestore_point_in_time=\nprecision=MICROSECONDS\n",
-		"cassandra-env.sh":               "# Helenus runs this script at its start, and reads the -D properties that it adds to JVM_OPTS.\n",
+		"cassandra-env.sh":               t.source("packaging/files/image/cassandra-env.sh"),
 		"jvm-server.options":             options, "jvm11-server.options": options + collector, "jvm17-server.options": options + collector,
 	}
 }

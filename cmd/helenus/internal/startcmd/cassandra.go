@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/earlystop"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/noeffect"
@@ -78,11 +79,12 @@ func CassandraCommand(version string) *cobra.Command {
 		f.logDir = os.Getenv(image.Prefix + "LOG_DIR")
 		_ = *root // accepted and ignored: Helenus may run as root
 		if *pidFile != "" {
-			f.pidFile = *pidFile
+			f.pidFile, f.pidFileOptional = *pidFile, true
 		}
 		// A container may be stopped while cassandra-env.sh runs.
 		ctx, stop := signal.NotifyContext(cmd.Context(), cli.Endings()...)
 		defer stop()
+		earlystop.End()
 		cmd.SetContext(ctx)
 		defined, err := inheritedProperties(ctx, f.image)
 		if ctx.Err() != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/protections"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/earlystop"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/image"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/management"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/volume"
@@ -38,6 +39,8 @@ type Flags struct {
 	home, logDir string     // Cassandra's folders for data and system.log
 	properties   []property // the -D settings
 	defined      []string   // all system properties, as NAME=VALUE
+	// pidFileOptional lets the node start although it cannot write pidFile, as Cassandra's start script does.
+	pidFileOptional bool
 	// warnings holds the warnings about the command line.
 	warnings []string
 	// image is the kind of container image whose node the program runs, or "".
@@ -115,6 +118,7 @@ func NodeCommand(f *Flags) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		ctx, stop := signal.NotifyContext(cmd.Context(), cli.Endings()...)
 		defer stop()
+		earlystop.End()
 		if err := handOver(ctx, cmd, f); err != nil {
 			return err
 		}
@@ -134,13 +138,10 @@ func NodeCommand(f *Flags) *cobra.Command {
 			}
 			return configure(f, fs, given, slog.New(slog.DiscardHandler))
 		}
-		switch {
-		case f.image != "" && image.IsManaged():
+		if f.image != "" && image.IsManaged() {
 			return serveManaged(ctx, cfg, f, log)
-		case f.rejoin:
-			return serveOrRejoin(ctx, cfg, f, log)
 		}
-		return Serve(ctx, cfg, f, log)
+		return serveOrRejoin(ctx, cfg, f, log)
 	}
 	return cmd
 }
@@ -231,9 +232,9 @@ func configure(f *Flags, fs *pflag.FlagSet, env map[string]string, log *slog.Log
 	if err := container.Locate(folder, image.Place{Dir: dir, DC: given("dc", f.DC), Rack: given("rack", f.Rack), Insecure: f.Insecure}); err != nil {
 		return nil, err
 	}
-	if f.AdminRemote, err = f.image.RemoteAdmin(f.defined, cfg); err != nil {
+	if f.AdminGuests, err = f.image.AdminGuests(f.defined, cfg); err != nil {
 		log.Warn("nodetool works only in this container", slog.Any("reason", err))
-	} else if f.AdminRemote != nil && !fs.Changed("admin-address") {
+	} else if f.AdminGuests.Remote != nil && !fs.Changed("admin-address") {
 		f.AdminAddress = "0.0.0.0"
 	}
 	f.startupCQL = container.StartupCQL()
