@@ -174,7 +174,13 @@ func (r *Ring) Pause(i int) error {
 }
 
 // Resume lets a paused node continue.
-func (r *Ring) Resume(i int) error { return r.Nodes[i].cmd.Process.Signal(syscall.SIGCONT) }
+func (r *Ring) Resume(i int) error {
+	n := r.Nodes[i]
+	if err := n.cmd.Process.Signal(syscall.SIGCONT); err != nil {
+		return fmt.Errorf("the node had ended before: %w\n%s", err, n.log)
+	}
+	return nil
+}
 
 // Stop stops all nodes and removes their data. It returns an error if a node did not stop cleanly.
 func (r *Ring) Stop() error {
