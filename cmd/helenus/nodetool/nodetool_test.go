@@ -332,6 +332,8 @@ func TestFormats(t *testing.T) {
 			n.answers["checkup"] = operations.Checkup{Verdict: operations.Safe}
 		case "stopdaemon":
 			n.answers["version"] = &operations.Error{Message: "stopped"}
+		case "resetpassword":
+			args = append(args, "role", "hash")
 		case "refresh":
 			args = append(args, "ks", "t")
 		case "import":
