@@ -67,6 +67,9 @@ import (
 // Node is one member of a cluster. It starts and stops its parts, and passes changes of the metadata on to them. Each part owns
 // its state and its locks, and ARCHITECTURE.md says what that state is. All methods are safe for concurrent use, except Close.
 type Node struct {
+	// LoginsOfOthers returns the settings for logins of each other member that is running and knows them.
+	LoginsOfOthers func(context.Context) ([]map[string]string, error)
+
 	// The fields are grouped by the stage of the start that sets them. None is replaced afterwards.
 	stage progress
 

@@ -1,8 +1,6 @@
 package node
 
 import (
-	"context"
-
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/admin/report"
 	"github.com/helenusdb/helenus/cluster/admin/sampling"
@@ -137,19 +135,6 @@ func (n *Node) Schema() *schema.Snapshot { return n.view.Schema() }
 
 // HasPeers reports whether the cluster has other nodes.
 func (n *Node) HasPeers() bool { return n.view.HasPeers() }
-
-// logins returns this node's settings for logins, or nil if they are not known.
-func (n *Node) logins() map[string]string {
-	if n.opts.Admission == nil {
-		return nil
-	}
-	return n.opts.Admission.Logins()
-}
-
-// LoginsOfOthers returns the settings for logins of each other member that is running and knows them.
-func (n *Node) LoginsOfOthers(ctx context.Context) ([]map[string]string, error) {
-	return n.meta.LoginsOfOthers(ctx)
-}
 
 // Datacenters returns the names of all data centers.
 func (n *Node) Datacenters() []string { return n.view.Datacenters() }

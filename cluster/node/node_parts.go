@@ -214,12 +214,13 @@ func (n *Node) assembleUpkeep() {
 		Debts: n.Members.Debts, Encryption: n.Encryption, Gossiper: n.Gossiper, Repairs: n.Repairs, Members: n.Members,
 		MoverData: n.Members.Data, Salvager: n.salvager, Schemas: n.Schemas, Views: n.Views, Damaged: n.opts.Storage.Damaged,
 		ImportSource: n.disks.importSource, Parcel: n.snapshotParcel, SchemaAfterChange: n.SchemaAfterChange, Dir: n.opts.Dir,
-		FS: n.opts.FS, Log: n.opts.Log, Partitioner: n.opts.Partitioner, Settings: n.settings, ViewChecks: n.ViewChecks, Logins: n.logins,
+		FS: n.opts.FS, Log: n.opts.Log, Partitioner: n.opts.Partitioner, Settings: n.settings, ViewChecks: n.ViewChecks, Logins: n.opts.logins,
 	})
 }
 
 // assembleReports creates the parts that report on all others.
 func (n *Node) assembleReports() {
+	n.LoginsOfOthers = n.meta.LoginsOfOthers
 	n.Reporter = report.New(report.Options{
 		Life: n.life, Self: n.self, Cluster: n.view, Meta: n.meta, Net: n.net, Peers: n.peers, Clock: n.clock, Engine: n.engine,
 		Store: n.store, Events: n.events, Settings: n.settings, Disks: n.disks.Set, Stuck: n.replica.Stuck(), Facts: n.facts.Load,

@@ -90,3 +90,11 @@ func (o *Options) purgesByTime() bool { return o.Tuning.Word(tuning.TombstoneGC)
 
 // Timeouts are how long a coordinator waits for replicas.
 type Timeouts = coordinator.Timeouts
+
+// logins returns the node's settings for logins, or nil if they are not known.
+func (o *Options) logins() map[string]string {
+	if o.Admission == nil {
+		return nil
+	}
+	return o.Admission.Logins()
+}
