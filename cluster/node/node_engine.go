@@ -54,15 +54,15 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	} else {
 		n.clock.SetKeepsMarks()
 	}
-	n.Tables.FoundChanged(n.changedTables(last, &stats))
+	n.Tables.FoundChanged(changedTables(n.engine, &n.opts, last, &stats))
 	return n.startWork(&stats)
 }
 
 // changedTables returns the tables whose rows may have been replaced or lost since the node's previous run.
-func (n *Node) changedTables(last *manifest.Run, stats *storage.Stats) []*schema.Table {
-	replaces := last == nil && n.opts.peers().Replace.IsValid()
-	if replaces || n.opts.Storage.Restored || n.opts.Rewind != nil || stats.LogLost || len(stats.Replaced)+len(stats.Overwritten) > 0 {
-		return n.engine.Tables()
+func changedTables(e *storage.Engine, o *Options, last *manifest.Run, stats *storage.Stats) []*schema.Table {
+	replaces := last == nil && o.peers().Replace.IsValid()
+	if replaces || o.Storage.Restored || o.Rewind != nil || stats.LogLost || len(stats.Replaced)+len(stats.Overwritten) > 0 {
+		return e.Tables()
 	}
 	return stats.Taken
 }
@@ -109,7 +109,7 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats
 	n.engine.SetHooks(n.engineHooks())
 	if stats, err = n.replay(last); err == nil {
 		// A full disk must not stop the start. The record matters only if the node is killed before it has called FoundChanged.
-		_, _ = n.events.BeginChange(n.life, n.changedTables(last, &stats)...)
+		_, _ = n.events.BeginChange(n.life, changedTables(n.engine, &n.opts, last, &stats)...)
 		err = n.disks.rememberStandIns()
 	}
 	if err == nil && (o.Restored || len(stats.Replaced)+len(stats.Overwritten) > 0) {

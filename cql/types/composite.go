@@ -104,7 +104,8 @@ func componentClass(name string) *component {
 	}
 	p := &nameParser{s: name}
 	c, err := p.javaComponent(0)
-	if p.skip(); err != nil || p.i < len(name) {
+	p.skip()
+	if err != nil || p.i < len(name) {
 		return nil
 	}
 	return c

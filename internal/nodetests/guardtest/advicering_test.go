@@ -1,6 +1,8 @@
 package guardtest
 
 import (
+	"errors"
+	"fmt"
 	"path"
 	"strings"
 	"testing"
@@ -85,6 +87,27 @@ var ringSituations = []situation{
 		site.ToolAt(harness.Context(t), m.host+":7199", "verify", "-f") // it finds the damage, and fails
 		time.Sleep(time.Minute)
 		o.remedies["start that node"] = func(string) { o.startAgain(o.machines[2]) }
+		return o
+	}},
+	{"a damaged file of a single node", []string{"reads of the damaged parts fail"}, func(t *testing.T) *operator {
+		o := newOperator(t, "a", oneReplica)
+		m := o.machines[0].stop()
+		for _, name := range m.files("k/t", "Data.db") {
+			f, err := m.disk.Open(name)
+			must(t, err)
+			_, err = f.WriteAt([]byte("a bad block"), 10)
+			must(t, errors.Join(err, f.Close()))
+		}
+		o.startAgain(m)
+		site.ToolAt(harness.Context(t), m.host+":7199", "verify", "-f") // it finds the damage, and fails
+		o.remedies["nodetool scrub --dry-run"] = func(string) {
+			m.tool("scrub", "--dry-run")
+			m.tool("scrub")
+			for p := range adviceRows { // in place of a restore
+				o.run(fmt.Sprintf("INSERT INTO k.t (p) VALUES (%d)", p))
+			}
+			o.addNodes("b c")
+		}
 		return o
 	}},
 	{"a seed of another cluster", []string{"It was seen by"}, func(t *testing.T) *operator {
