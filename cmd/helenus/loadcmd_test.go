@@ -97,6 +97,35 @@ func TestLoadRefusesRangeOfThriftClass(t *testing.T) {
 	fails(t, "range deletion", args...)
 }
 
+// TestSnapshotInByteOrderIsImported drops a table that sorts a composite by its bytes, and imports its snapshot as the refusal advises.
+func TestSnapshotInByteOrderIsImported(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	o := operate(t, t.TempDir())
+	create := func(table, class string) {
+		o.query("CREATE TABLE ks." + table + " (k int, c '" + class + "', PRIMARY KEY (k, c))")
+	}
+	create("t", "ByteOrder(CompositeType(Int32Type))")
+	for _, c := range []string{"'-1'", "'1'", "'2'"} {
+		o.query("INSERT INTO ks.t (k, c) VALUES (1, " + c + ")")
+	}
+	o.query("DELETE FROM ks.t WHERE k = 1 AND c > '2'")
+	want := o.rows("SELECT * FROM ks.t")
+	o.tool("snapshot -t saved ks")
+	o.query("DROP TABLE ks.t")
+	saved := o.files("snapshots/saved")[0]
+
+	create("plain", "CompositeType(Int32Type)")
+	if code, out, errs := call(t, "nodetool", "-p", o.port, "import", "--copy-data", "ks", "plain", saved); code == 0 || !strings.Contains(out+errs, "ByteOrder(") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+	create("again", "ByteOrder(CompositeType(Int32Type))")
+	o.tool("import --copy-data ks again " + saved)
+	if got := o.rows("SELECT * FROM ks.again"); len(want) != 2 || !slices.Equal(got, want) {
+		t.Errorf("the rows are %q, and were %q", got, want)
+	}
+}
+
 // TestLoadNodeFolder loads a killed node whose rows are only in its commit log, which lies outside its data folder.
 func TestLoadNodeFolder(t *testing.T) {
 	harness.Tier2(t)

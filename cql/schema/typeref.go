@@ -181,9 +181,21 @@ func resolveUser(udts map[string]*UserType, keyspace string, ref *TypeRef, froze
 
 // resolveClass resolves a quoted Java class. Errors are syntax errors.
 func resolveClass(class string) (*types.Type, error) {
+	if inner, ok := strings.CutPrefix(class, "ByteOrder("); ok {
+		return resolveByteOrder(class, strings.TrimSuffix(inner, ")"))
+	}
 	t, err := types.ParseJavaName(class)
 	if err != nil {
 		return nil, cql.Syntaxf("Error setting type %s: %s", class, err)
 	}
 	return t, nil
+}
+
+// resolveByteOrder resolves 'ByteOrder(CLASS)', which sorts a Thrift class by its bytes. A snapshot from before format 15 needs such a table.
+func resolveByteOrder(class, inner string) (*types.Type, error) {
+	t, err := types.ParseJavaName(inner)
+	if err != nil || !t.OwnOrder {
+		return nil, cql.Syntaxf("Error setting type %s: ByteOrder takes a LexicalUUIDType, a CompositeType or a DynamicCompositeType", class)
+	}
+	return &types.Type{Kind: types.Custom, Class: t.Class}, nil
 }

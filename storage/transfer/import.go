@@ -271,7 +271,7 @@ func (tr *Service) examine(t *schema.Table, dir string, d sstable.Descriptor, o 
 	// TOC.txt is written last. Without it, only reading every byte shows that the other files are complete.
 	if r.HasThriftClass() {
 		if err := r.VerifyOrder(o.SameTable); err != nil {
-			return w, fmt.Errorf("%w. Import it into the table that wrote it, or one created LIKE that, and move the rows with helenus copy", err)
+			return w, fmt.Errorf("%w. If a table from before format 15 wrote it, declare those types as in 'ByteOrder(LexicalUUIDType)'", err)
 		}
 	} else if !o.NoVerify || !slices.Contains(components, sstable.CompTOC) {
 		if err := r.Verify(); err != nil {
