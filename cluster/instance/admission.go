@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -159,6 +160,9 @@ func protect(cfg *config.Config, f *Options, o *node.Options, native netip.Addr)
 		return ConfigError{err}
 	}
 	logKept(o.Log, lines)
+	if cfg.Protections.IsKept(tuning.UndoWindow.Name) {
+		o.Tuning = o.Tuning.With(tuning.UndoWindow, cfg.Tuning.Of(tuning.UndoWindow))
+	}
 	o.ChecksLogins = cfg.Authenticator != "AllowAllAuthenticator"
 	if !native.IsLoopback() && !o.ChecksLogins && !f.Insecure {
 		return ConfigError{errors.Join(fmt.Errorf("%s is reachable from other machines and there is no authentication: give %s if that is meant, "+

@@ -1,8 +1,10 @@
 package guardtest
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -21,4 +23,26 @@ var undoSituations = []situation{
 		o.remedies["Add disk space"] = func(string) { o.leaveFree(m, 50) }
 		return o
 	}},
+}
+
+// TestUndoHistoryOutlastsItsSetting starts a node without its undo window, which keeps the history, and then with 0s, which deletes it.
+func TestUndoHistoryOutlastsItsSetting(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		o := newOperator(t, "a", oneReplica, "undo_window", "1h")
+		m := o.machines[0]
+		history := func() []string {
+			names, _ := m.disk.List("data/commitlog/undo") // the folder goes with the history
+			return names
+		}
+		before := history()
+		delete(o.usual, "undo_window")
+		o.startAgain(m.stop())
+		if len(before) == 0 || !slices.Contains(history(), before[0]) {
+			t.Errorf("the history had %v, and has %v", before, history())
+		}
+		o.startAgain(m.stop(), "undo_window", "0s")
+		if left := history(); len(left) > 0 {
+			t.Errorf("with 0s, the history has %v", left)
+		}
+	})
 }
