@@ -81,7 +81,7 @@ func TestCalls(t *testing.T) {
 		want string
 	}{
 		{"version", 0, "Cassandra 5.0.6 compatible"},
-		{"version", 0, "\nData formats 1 to 14\n"},
+		{"version", 0, "\nData formats 1 to 15\n"},
 		{"nodetool --help", 0, "The commands are:"},
 		{"nodetool flush shop --help", 0, "nodetool flush - Flush one or more tables"},
 		{"cassandra --help", 0, "/etc/cassandra/conf"},
