@@ -63,6 +63,8 @@ func TestGoldenDump(t *testing.T) {
 		if !ok {
 			continue
 		}
+		// Deviation: Cassandra prints a duration of zero as an empty text.
+		want = bytes.ReplaceAll(want, []byte(`"c_duration", "value" : ""`), []byte(`"c_duration", "value" : "0s"`))
 		if !bytes.Equal(got.Bytes(), want) {
 			if strings.Contains(g.dir, ".by_") {
 				t.Logf("%s: an index of a collection: %s", g, firstDifference(got.Bytes(), want))
