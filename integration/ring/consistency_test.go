@@ -89,6 +89,8 @@ func newField(t *testing.T, name string, situations []*situation) *field {
 			"HELENUS_DC=" + p[0], "HELENUS_RACK=" + p[1], "HELENUS_PHI_CONVICT_THRESHOLD=1000", "HELENUS_CAS_CONTENTION_TIMEOUT=" + patience,
 			"HELENUS_READ_REQUEST_TIMEOUT=" + patience, "HELENUS_RANGE_REQUEST_TIMEOUT=" + patience, "HELENUS_WRITE_REQUEST_TIMEOUT=" + patience,
 			"HELENUS_COUNTER_WRITE_REQUEST_TIMEOUT=2s",
+			// The recorded Cassandra did not wait for its disk either, and a busy disk takes longer than these timeouts.
+			"HELENUS_COMMITLOG_SYNC=periodic", "HELENUS_SYNC_CONDITIONAL_WRITES=false",
 		})
 	}
 	r, err := start.Attach()
