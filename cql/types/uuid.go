@@ -69,6 +69,12 @@ func MinTimeuuid(ms int64) [16]byte { return TimeuuidAt(ms*10000, 0x808080808080
 // MaxTimeuuid returns the greatest timeuuid for a time in Unix milliseconds. Its low bytes are 0x7f.
 func MaxTimeuuid(ms int64) [16]byte { return TimeuuidAt(ms*10000+9999, 0x7f7f7f7f7f7f7f7f) }
 
+// NearestTimeuuidMillis limits a time in Unix milliseconds to the whole milliseconds that a timeuuid can hold, from 1582 to 5236.
+func NearestTimeuuidMillis(ms int64) int64 {
+	const first, last = -gregorianOffset / 10000, (1<<60-gregorianOffset)/10000 - 1
+	return min(max(ms, first), last)
+}
+
 // TimeuuidTicks returns the time of a version 1 UUID of 16 bytes in units of 100 ns since 1970-01-01.
 func TimeuuidTicks(u []byte) int64 {
 	return int64(reorderTime(binary.BigEndian.Uint64(u))&(1<<60-1)) - gregorianOffset

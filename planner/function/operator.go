@@ -249,16 +249,17 @@ func temporal(name string, sign int64, t *types.Type) *Function {
 		if err != nil {
 			return nil, err
 		}
-		ms := millisOf(t, args[0])
-		if t.Kind == types.Date {
-			if d.Nanos != 0 {
-				return nil, op.failure(t, types.TDuration, "The duration must have a day precision. Was: "+string(d.Append(nil)))
-			}
-			return dateOf(addDuration(ms, d, sign)), nil
-		}
-		if d.Nanos%1e6 != 0 {
+		ms, exact := addDuration(millisOf(t, args[0]), d, sign)
+		switch {
+		case t.Kind == types.Date && d.Nanos != 0:
+			return nil, op.failure(t, types.TDuration, "The duration must have a day precision. Was: "+string(d.Append(nil)))
+		case d.Nanos%1e6 != 0:
 			return nil, op.failure(t, types.TDuration, "The duration must have a millisecond precision. Was: "+string(d.Append(nil)))
+		case !exact || t.Kind == types.Date && !isDate(ms):
+			return nil, op.failure(t, types.TDuration, outOfRange(t))
+		case t.Kind == types.Date:
+			return dateOf(ms), nil
 		}
-		return timestampOf(addDuration(ms, d, sign)), nil
+		return timestampOf(ms), nil
 	})
 }

@@ -34,7 +34,7 @@ func overflowText(t *types.Type) string {
 	if lowest(t) == math.MinInt64 {
 		wider = types.TVarint
 	}
-	return "The result does not fit the type " + t.String() + ". Compute with a wider type, as in CAST(x AS " + wider.String() + ")"
+	return outOfRange(t) + ". Compute with a wider type, as in CAST(x AS " + wider.String() + ")"
 }
 
 // overflowError returns the error of a function whose result does not fit t, the type of its argument.

@@ -1,7 +1,9 @@
 package function
 
 import (
+	"bytes"
 	"errors"
+	"math"
 	"math/big"
 	"math/rand/v2"
 	"strings"
@@ -117,4 +119,54 @@ func wrapsInCassandra(t *testing.T, f *Function, values [][]byte) bool {
 		v, err = exact(t, f.Name, wideTypes).Call(nil, wide)
 	}
 	return errors.Is(err, errOverflow) || (err == nil && !holds(f.Return, types.ParseVarintBytes(v)))
+}
+
+// TestTimesDoNotWrap moves times up to the ends of their types, and one step beyond.
+func TestTimesDoNotWrap(t *testing.T) {
+	date := func(days int32) []byte { return types.AppendDate(nil, days) }
+	const year = 365 * dayMillis
+	for _, c := range []struct {
+		operator string
+		typ      *types.Type
+		from     []byte
+		by       string
+		want     []byte
+	}{
+		{"_add", types.TDate, date(math.MaxInt32 - 1), "1d", date(math.MaxInt32)},
+		{"_add", types.TDate, date(math.MaxInt32), "1d", nil},
+		{"_add", types.TDate, date(0), "10000000y", nil},
+		{"_substract", types.TDate, date(math.MinInt32 + 1), "1d", date(math.MinInt32)},
+		{"_substract", types.TDate, date(math.MinInt32), "1d", nil},
+		{"_add", types.TTimestamp, timestampOf(math.MaxInt64 - 1), "1ms", timestampOf(math.MaxInt64)},
+		{"_add", types.TTimestamp, timestampOf(math.MaxInt64), "1ms", nil},
+		{"_add", types.TTimestamp, timestampOf(math.MaxInt64 - year/2), "1y", nil},
+		{"_add", types.TTimestamp, timestampOf(math.MinInt64), "400y", timestampOf(math.MinInt64 + 400*year + 97*dayMillis)},
+		{"_substract", types.TTimestamp, timestampOf(math.MinInt64), "1mo", nil},
+	} {
+		by, err := types.TDuration.FromString(c.by)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := exact(t, c.operator, list(c.typ, types.TDuration)).Call(nil, [][]byte{c.from, by})
+		if !bytes.Equal(got, c.want) || (err == nil) == (c.want == nil) {
+			t.Errorf("%s of %x and %s is %x, %v; want %x", c.operator, c.from, c.by, got, err, c.want)
+		}
+	}
+	if got, err := exact(t, "to_date", list(types.TTimestamp)).Call(nil, [][]byte{timestampOf(math.MaxInt64)}); err == nil {
+		t.Errorf("the date of the last timestamp is %x", got)
+	}
+}
+
+func TestTimeuuidBoundsKeepTheirOrder(t *testing.T) {
+	const year1, year2000, year9999 = -62135596800000, 946684800000, 253402214400000
+	for _, name := range []string{"min_timeuuid", "max_timeuuid"} {
+		var before []byte
+		for _, ms := range []int64{math.MinInt64, year1, 0, year2000, year9999, math.MaxInt64} {
+			got, err := exact(t, name, list(types.TTimestamp)).Call(nil, [][]byte{timestampOf(ms)})
+			if err != nil || types.TTimeuuid.Compare(before, got) > 0 {
+				t.Errorf("%s(%d) is %x, %v, after %x", name, ms, got, err, before)
+			}
+			before = got
+		}
+	}
 }

@@ -3,6 +3,7 @@ package function
 import (
 	"time"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -35,15 +36,15 @@ func timeFunctions() []*Function {
 	}), "")
 
 	add(fromMillis("min_timeuuid", types.TTimestamp, types.TTimeuuid, func(ms int64) []byte {
-		u := types.MinTimeuuid(ms)
+		u := types.MinTimeuuid(types.NearestTimeuuidMillis(ms))
 		return u[:]
 	}), "mintimeuuid")
 	add(fromMillis("max_timeuuid", types.TTimestamp, types.TTimeuuid, func(ms int64) []byte {
-		u := types.MaxTimeuuid(ms)
+		u := types.MaxTimeuuid(types.NearestTimeuuidMillis(ms))
 		return u[:]
 	}), "maxtimeuuid")
 	for _, t := range list(types.TTimeuuid, types.TTimestamp) {
-		add(monotonic(fromMillis("to_date", t, types.TDate, dateOf)), "todate")
+		add(monotonic(toDate(t)), "todate")
 	}
 	for _, t := range list(types.TTimeuuid, types.TDate) {
 		add(monotonic(fromMillis("to_timestamp", t, types.TTimestamp, timestampOf)), "totimestamp")
@@ -92,6 +93,24 @@ func millisOf(t *types.Type, v []byte) int64 {
 // Cassandra.
 func dateOf(ms int64) []byte { return types.AppendDate(nil, int32(ms/dayMillis)) }
 
+// isDate reports whether the type date reaches a time in Unix milliseconds.
+func isDate(ms int64) bool { return fits(types.TInt, ms/dayMillis) }
+
+// toDate returns the function to_date for a timeuuid or a timestamp.
+func toDate(from *types.Type) *Function {
+	const name = "to_date"
+	return scalar(name, list(from), types.TDate, func(args [][]byte) ([]byte, error) {
+		ms := millisOf(from, args[0])
+		if !isDate(ms) {
+			return nil, cql.FunctionError("system", name, []string{from.String()}, outOfRange(types.TDate))
+		}
+		return dateOf(ms), nil
+	})
+}
+
+// outOfRange says that a time does not fit the type t.
+func outOfRange(t *types.Type) string { return "The result does not fit the type " + t.String() }
+
 // timestampOf returns the timestamp or bigint for Unix milliseconds.
 func timestampOf(ms int64) []byte { return types.AppendInt64(nil, ms) }
 
@@ -108,12 +127,15 @@ func modulo(a, b int64) int64 {
 }
 
 // addDuration adds d to a time in Unix milliseconds, or subtracts d if the sign is -1. It applies the months first, then the days, and
-// then the nanoseconds. If the target month is too short, its last day is used. Source: org.apache.cassandra.cql3.Duration.addTo.
-func addDuration(ms int64, d types.DurationValue, sign int64) int64 {
+// then the nanoseconds. If the target month is too short, its last day is used. The second result says whether the sum fits into 64 bits.
+// Source: org.apache.cassandra.cql3.Duration.addTo.
+func addDuration(ms int64, d types.DurationValue, sign int64) (int64, bool) {
+	step := sign * (int64(d.Days)*dayMillis + d.Nanos/int64(time.Millisecond))
 	if d.Months != 0 {
-		ms = addMonths(ms, sign*int64(d.Months))
+		// Any number of months is less than 2^63 ms, so this difference is right even if addMonths has wrapped around.
+		step += addMonths(ms, sign*int64(d.Months)) - ms
 	}
-	return ms + sign*(int64(d.Days)*dayMillis+d.Nanos/int64(time.Millisecond))
+	return addExact(ms, step)
 }
 
 // addMonths moves a time by the given number of months, and keeps the day of the month and the time of day. If the target month is too
