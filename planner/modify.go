@@ -73,11 +73,6 @@ func (m *ModificationPlan) AddsElements() bool {
 	return slices.ContainsFunc(m.Static, adds) || slices.ContainsFunc(m.Regular, adds)
 }
 
-// ExtendsList reports whether the statement appends or prepends to a list of a regular column.
-func (m *ModificationPlan) ExtendsList() bool {
-	return slices.ContainsFunc(m.Regular, func(o Operation) bool { return o.Kind == OpAppend || o.Kind == OpPrepend })
-}
-
 // prepareModification plans INSERT, UPDATE, DELETE and BATCH.
 func (s *scope) prepareModification(st ast.Statement) (*Plan, error) {
 	if b, ok := st.(*ast.Batch); ok {

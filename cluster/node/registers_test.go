@@ -33,7 +33,7 @@ func newRegisterStep(t *schema.Table, s linearizable.Step) *registerStep {
 
 func (s *registerStep) Read() *request.Read { return &s.read }
 
-func (*registerStep) Ordering() request.Ordering { return request.Ordering{} }
+func (*registerStep) Sent() int64 { return 0 }
 
 // Decide writes To if the value is From.
 func (s *registerStep) Decide(it row.Iterator, timestamp int64) ([]request.Mutation, bool, error) {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
@@ -58,7 +57,7 @@ func (m *Modifier) runCAS(ctx context.Context, c *casRequest, o *Options, sink S
 	if err != nil {
 		return res, err
 	}
-	return res, c.answer(applied, sink)
+	return res, c.answer(ctx, applied, o.Serial, sink)
 }
 
 // existence is the kind of condition on a row: IF EXISTS (rowExists), IF NOT EXISTS (rowMissing), or conditions on the values of columns
@@ -88,9 +87,8 @@ type boundCondition struct {
 type casStatement struct {
 	plan *planner.ModificationPlan
 	env  *planner.Env
-	// target holds the rows that the statement changes. It is set only if the statement has conditions or must read before it writes. The
-	// rows are determined once, and reused in all Paxos rounds. Otherwise a call of now() in the WHERE clause would select different rows
-	// in each round.
+	// target holds the rows that the statement changes. The rows are determined once, and reused in all Paxos rounds. Otherwise a call of
+	// now() in the WHERE clause would select different rows in each round.
 	target *target
 }
 
@@ -114,7 +112,7 @@ type casRequest struct {
 	// not met.
 	shown      []*schema.Column
 	statements []casStatement
-	// This field lists the clusterings of the rows that must be read because an operation depends on their stored values.
+	// reads lists the clusterings of the rows that are read although they may have no condition.
 	reads [][][]byte
 	// updatesRows says that a statement writes regular rows. updatesStatic says that a statement writes static columns.
 	updatesRows, updatesStatic bool
@@ -170,22 +168,19 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 	if p.Where.ClusteringIN() {
 		return cql.Invalidf("IN on the clustering key columns is not supported with conditional %s", kind)
 	}
-	c.statements = append(c.statements, casStatement{plan: p, env: env})
 	c.masks = cmp.Or(c.masks, p.Masks)
 	c.updatesRows = c.updatesRows || p.UpdatesRows
 	c.updatesStatic = c.updatesStatic || len(p.Static) > 0
-	if !p.If.Any() && !p.NeedsRead() {
-		return nil
-	}
 	t := target{plan: p}
 	if err := st.target(&t); err != nil {
 		return err
 	}
-	if t.refusal != nil {
+	if t.refusal != nil && (p.If.Any() || p.NeedsRead()) {
 		return t.refusal
 	}
-	c.statements[len(c.statements)-1].target = &t
-	if p.NeedsRead() {
+	c.statements = append(c.statements, casStatement{plan: p, env: env, target: &t})
+	// A plain write may have left a timestamp in the row that would hide the change. No such write reaches a transactional table.
+	if p.NeedsRead() || !p.Table.Transactional() {
 		c.reads = sliceutil.Append(c.reads, t.clusterings, row.CloneValues)
 	}
 	if !p.If.Any() {
@@ -261,39 +256,30 @@ func (c *casRequest) condition(clustering [][]byte, static bool) (r *rowConditio
 	return c.rows[i], !found
 }
 
-// Read returns the read request for the rows that the conditions and the operations need. If all conditions are on the static row, the
-// outcome also depends on whether the partition has any row. The request then asks for the first row, or for all rows if operations need
-// stored values.
+// Read returns the read request for the rows that the statements name. If they name none, it asks for the partition's first row.
 func (c *casRequest) Read() *request.Read {
-	rd := &request.Read{Table: c.table, Keys: [][]byte{c.key}, Now: c.env.Now, Cost: c.env.Cost, Memory: c.env.Memory.Account()}
-	if len(c.table.Clustering) == 0 {
-		return rd
-	}
-	if len(c.rows) == 0 {
-		if len(c.reads) == 0 {
-			rd.RowLimit, rd.PartitionLimit = 1, 1
-		}
-		return rd
-	}
 	clusterings := slices.Clone(c.reads)
 	clusterings = sliceutil.Append(clusterings, c.rows, func(r *rowCondition) [][]byte { return r.clustering })
 	compare := func(a, b [][]byte) int { return row.CompareClustering(c.table, a, b) }
 	slices.SortFunc(clusterings, compare)
-	clusterings = slices.CompactFunc(clusterings, func(a, b [][]byte) bool { return compare(a, b) == 0 })
-	rd.Slices = rowSlices(c.table, clusterings)
+	return c.readOf(slices.CompactFunc(clusterings, func(a, b [][]byte) bool { return compare(a, b) == 0 }))
+}
+
+// readOf returns the read request for the static row and some sorted rows. Without those, it asks for the first row.
+func (c *casRequest) readOf(clusterings [][][]byte) *request.Read {
+	rd := &request.Read{Table: c.table, Keys: [][]byte{c.key}, Now: c.env.Now, Cost: c.env.Cost, Memory: c.env.Memory.Account()}
+	switch {
+	case len(c.table.Clustering) == 0:
+	case len(clusterings) == 0:
+		rd.RowLimit, rd.PartitionLimit = 1, 1
+	default:
+		rd.Slices = rowSlices(c.table, clusterings)
+	}
 	return rd
 }
 
-// Ordering implements CAS.
-func (c *casRequest) Ordering() request.Ordering {
-	testsRow := func(x planner.Condition) bool { return x.Column.Kind != schema.Static }
-	appendsUnread := func(s casStatement) bool {
-		p := s.plan
-		read := len(c.table.Clustering) == 0 || p.NeedsRead() || p.If.Exists || p.If.NotExists || slices.ContainsFunc(p.If.Columns, testsRow)
-		return !read && p.ExtendsList()
-	}
-	return request.Ordering{Sent: c.sent, AppendsUnread: slices.ContainsFunc(c.statements, appendsUnread)}
-}
+// Sent implements CAS.
+func (c *casRequest) Sent() int64 { return c.sent }
 
 // Decide tests the conditions on the current rows and, if they are met, computes the mutations. It is called once for each Paxos round,
 // and discards what earlier calls have computed.
@@ -332,12 +318,6 @@ func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mu
 func (c *casRequest) change(s casStatement, before map[string]readRows) error {
 	st, p, t := c.st, s.plan, s.target
 	st.env = s.env
-	if t == nil {
-		t = &target{plan: p}
-		if err := st.target(t); err != nil {
-			return err
-		}
-	}
 	if t.none {
 		return nil
 	}
@@ -381,61 +361,4 @@ func (r *rowCondition) holds(found *row.Row) (bool, error) {
 		}
 	}
 	return true, nil
-}
-
-// appliedName is the result column that says whether a conditional statement was applied.
-const appliedName = "[applied]"
-
-// answer passes the result of the conditional change to sink. The result has the column [applied] and, if a condition was not met, also
-// the current values. Source: ModificationStatement.buildCasResultSet.
-func (c *casRequest) answer(applied bool, sink Sink) error {
-	if applied {
-		return c.send(true, nil, nil, sink)
-	}
-	columns := c.columns()
-	return c.send(false, columns, c.foundRows(columns), sink)
-}
-
-// send passes [applied] and the values of some columns to the sink.
-func (c *casRequest) send(applied bool, columns []*schema.Column, rows [][][]byte, sink Sink) error {
-	specs := []planner.Spec{{Keyspace: c.table.Keyspace, Table: c.table.Name, Name: appliedName, Type: types.TBoolean}}
-	first := types.AppendBool(nil, applied)
-	if len(rows) > 0 {
-		for _, col := range columns {
-			specs = append(specs, planner.Spec{Keyspace: col.Keyspace, Table: col.Table, Name: col.Name, Type: col.Type, Desc: col.Desc})
-		}
-	}
-	if err := sink.Begin(specs); err != nil {
-		return err
-	}
-	if len(rows) == 0 {
-		return sink.Row([][]byte{first})
-	}
-	cells := make([][]byte, len(specs))
-	for _, r := range rows {
-		cells[0] = first
-		for i, v := range r {
-			var err error
-			if cells[i+1], err = c.masks.Apply(columns[i], v, c.env); err != nil {
-				return err
-			}
-		}
-		if err := sink.Row(cells); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// columns returns the columns that are shown if the conditions are not met.
-func (c *casRequest) columns() []*schema.Column {
-	if c.exists {
-		return c.table.VisibleColumns()
-	}
-	if !c.batch {
-		return c.shown
-	}
-	list := append([]*schema.Column(nil), c.table.PartitionKey...)
-	list = append(list, c.table.Clustering...)
-	return append(list, c.shown...)
 }

@@ -284,7 +284,7 @@ func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, s
 	if o.Effect.End(err); err != nil {
 		return err
 	}
-	return c.answer(applied, sink)
+	return c.answer(ctx, applied, o.Serial, sink)
 }
 
 // atOrigin runs a conditional write during a live migration, while the origin cluster still tests the conditions. It passes the origin's

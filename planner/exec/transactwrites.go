@@ -146,7 +146,7 @@ func (m *Modifier) conditionalTransaction(ctx context.Context, c *casRequest, o 
 		return ms, err
 	}
 	if err = t.submit(ctx, o.Consistency); err == nil {
-		err = c.answer(applied, sink)
+		err = c.answer(ctx, applied, o.Serial, sink)
 	}
 	return Result{Warnings: t.st.warnings}, err
 }

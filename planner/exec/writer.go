@@ -61,8 +61,8 @@ type ClusterInfo struct {
 type CAS interface {
 	// Read returns a read of a single partition.
 	Read() *request.Read
-	// Ordering returns what the Writer needs to choose the timestamp.
-	Ordering() request.Ordering
+	// Sent returns the timestamp that the client has sent with its request, or 0.
+	Sent() int64
 	// Decide tests the conditions on the rows that were read, and returns the mutations to write. The result "applied" is false if the
 	// conditions are not met. The ballot is the time of the Paxos proposal in microseconds, and becomes the timestamp of all writes.
 	Decide(current row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error)

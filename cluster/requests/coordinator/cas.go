@@ -26,7 +26,8 @@ type Conditional struct {
 	Decide func(it row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error)
 	// Serial is the consistency level of the Paxos rounds. Commit is the consistency level at which the decided write is applied.
 	Serial, Commit cql.Consistency
-	Ordering       request.Ordering
+	// Sent is the timestamp that the client has sent with its request, or 0.
+	Sent int64
 }
 
 // CAS runs a conditional write. The conditional writes of one partition are linearizable. A cluster of one node decides in one step,

@@ -55,12 +55,7 @@ type conditionalWrite struct {
 }
 
 func (c *Coordinator) newConditional(w Conditional) *conditionalWrite {
-	x := &conditionalWrite{Conditional: w, c: c}
-	// The paths of list elements come from the nodes' clocks, and only a read could show that an earlier time is late enough.
-	if !w.Ordering.AppendsUnread {
-		x.wanted = w.Ordering.Sent
-	}
-	return x
+	return &conditionalWrite{Conditional: w, c: c, wanted: w.Sent}
 }
 
 // watch returns the Watch through which the rows for a ballot must be read.
@@ -100,7 +95,7 @@ func (x *conditionalWrite) after(applied bool, err error) (pause time.Duration, 
 		x.wanted = 0
 		return x.until(x.hiddenBy + 1), true
 	}
-	if sent := x.Ordering.Sent; !applied && err == nil || sent == 0 || x.ballot <= sent {
+	if !applied && err == nil || x.Sent == 0 || x.ballot <= x.Sent {
 		return 0, false
 	}
 	// The write may have taken effect with a ballot above the client's timestamp. The client's next timestamp is sure to be higher only in

@@ -122,13 +122,13 @@ func (m *mixing) conditionals(key []byte, value int) {
 			by = &driverClock{unit: time.Microsecond, lead: time.Duration(random.IntN(3)-1) * 100 * time.Millisecond}
 		}
 		m.through(func(n *simring.Node, ended func()) {
-			order := request.Ordering{Sent: by.next(w.Now())}
+			sent := by.next(w.Now())
 			if n == m.older {
-				order.Sent = 0
+				sent = 0
 			}
 			end := m.history.Begin(in, w.Now().UnixNano())
-			n.OrderedStep(in, order, func(out linearizable.Result, err error) {
-				w.Note("%+v at %d: %+v, %v", in, order.Sent, out, err)
+			n.OrderedStep(in, sent, func(out linearizable.Result, err error) {
+				w.Note("%+v at %d: %+v, %v", in, sent, out, err)
 				switch value = out.Value; {
 				case err != nil:
 					out = linearizable.Failed

@@ -287,7 +287,7 @@ func (px *Proxy) CAS(ctx context.Context, c exec.CAS, serial, commit cql.Consist
 		return false, err
 	}
 	defer flying.Add(-1)
-	w := coordinator.Conditional{Placement: p, Read: rd, Serial: serial, Commit: commit, Ordering: c.Ordering()}
+	w := coordinator.Conditional{Placement: p, Read: rd, Serial: serial, Commit: commit, Sent: c.Sent()}
 	w.Decide = func(it row.Iterator, ballot int64) ([]request.Mutation, bool, error) {
 		return c.Decide(row.LiveFilter(it, rd.Table, rd.Now), ballot)
 	}

@@ -173,6 +173,7 @@ func TestUncontendedWriteDoesNotWait(t *testing.T) {
 func TestPinnedCells(t *testing.T) {
 	const refused, quiet = "refused", "quiet"
 	const pinV, row = "UPDATE ks.t USING TIMESTAMP $t SET v = 9 WHERE k = $k AND c = 0", " WHERE k = $k AND c = 0 "
+	const other = "UPDATE ks.t SET v = null WHERE k = $k AND c = 7 IF v = null; "
 	cases := []struct{ pin, write, outcome, want string }{
 		{pinV, "UPDATE ks.t SET v = 2" + row + "IF EXISTS", refused, `{"v": 9, "w": 1}`},
 		{pinV, "UPDATE ks.t SET v = 2, w = 2" + row + "IF v = 9", refused, `{"v": 9, "w": 1}`},
@@ -181,6 +182,11 @@ func TestPinnedCells(t *testing.T) {
 		{pinV, "UPDATE ks.t SET v = 2, w = 2" + row + "IF w = 1", refused, `{"v": 9, "w": 1}`},
 		{pinV, "DELETE FROM ks.t" + row + "IF w = 1", refused, `{"v": 9, "w": 1}`},
 		{pinV, "BEGIN BATCH DELETE FROM ks.t WHERE k = $k; UPDATE ks.t SET w = 2" + row + "IF w = 1; APPLY BATCH", refused, `{"v": 9, "w": 1}`},
+		{pinV, "BEGIN BATCH " + other + "UPDATE ks.t SET v = 2, w = 2" + row + "APPLY BATCH", refused, `{"v": 9, "w": 1}`},
+		{pinV, "BEGIN BATCH " + other + "DELETE FROM ks.t" + row + "APPLY BATCH", refused, `{"v": 9, "w": 1}`},
+		{pinV, "BEGIN BATCH " + other + "UPDATE ks.t SET w = 2" + row + "APPLY BATCH", quiet, `{"v": 9, "w": 2}`},
+		{pinV, "UPDATE ks.t SET v = 2" + row + "IF s = null", refused, `{"v": 9, "w": 1}`},
+		{"DELETE FROM ks.t USING TIMESTAMP $t" + row, "UPDATE ks.t SET v = 2" + row + "IF s = null", refused, ""},
 		{pinV, "UPDATE ks.t SET w = 2" + row + "IF v = 9", quiet, `{"v": 9, "w": 2}`},
 		{pinV, "UPDATE ks.t SET v = 9, w = 2" + row + "IF v = 9", quiet, `{"v": 9, "w": 2}`},
 		{pinV, "UPDATE ks.t SET v = 2" + row + "IF v = 8", quiet, `{"v": 9, "w": 1}`},

@@ -73,11 +73,11 @@ func (r *Ring) CompeteBy(registers [][]byte, got *Tally, step func(*Node, linear
 
 // Step carries out an operation on a register.
 func (n *Node) Step(in linearizable.Step, done func(linearizable.Result, error)) {
-	n.OrderedStep(in, request.Ordering{}, done)
+	n.OrderedStep(in, 0, done)
 }
 
 // OrderedStep is step for a client that may send timestamps.
-func (n *Node) OrderedStep(in linearizable.Step, order request.Ordering, done func(linearizable.Result, error)) {
+func (n *Node) OrderedStep(in linearizable.Step, sent int64, done func(linearizable.Result, error)) {
 	key := []byte(in.Key)
 	rd := &request.Read{Table: n.Ring.Table, Keys: [][]byte{key}, Now: n.Host.Now().Unix()}
 	if in.Read {
@@ -91,7 +91,7 @@ func (n *Node) OrderedStep(in linearizable.Step, order request.Ordering, done fu
 		return
 	}
 	found := 0
-	w := coordinator.Conditional{Placement: n.KnownPlacement(), Read: rd, Serial: cql.Serial, Commit: cql.Quorum, Ordering: order}
+	w := coordinator.Conditional{Placement: n.KnownPlacement(), Read: rd, Serial: cql.Serial, Commit: cql.Quorum, Sent: sent}
 	w.Decide = func(it row.Iterator, ballot int64) ([]request.Mutation, bool, error) {
 		if found = valueOf(row.LiveFilter(it, rd.Table, rd.Now)); found != in.From {
 			return nil, false, nil
