@@ -36,6 +36,11 @@ func (r *Restrictions) AppendKeys(dst [][]byte, env *Env) ([][]byte, error) {
 			return dst, err
 		}
 	}
+	if r.Table.HasAllFields() {
+		for i := start; i < len(dst); i++ {
+			dst[i] = withAllFields(r.Table, dst[i])
+		}
+	}
 	if r.token == nil {
 		return dst, nil
 	}
@@ -50,6 +55,15 @@ func (r *Restrictions) AppendKeys(dst [][]byte, env *Env) ([][]byte, error) {
 		}
 	}
 	return kept, nil
+}
+
+// withAllFields returns a partition key in which no value of a user type lacks fields.
+func withAllFields(t *schema.Table, key []byte) []byte {
+	values := make([][]byte, len(t.PartitionKey))
+	for i, c := range t.PartitionKey {
+		values[i] = c.Type.WithAllFields(request.KeyComponent(t, key, i))
+	}
+	return request.JoinKey(values)
 }
 
 // CheckKeys returns an error for partition keys that cannot be stored. It is not called if the other restrictions leave

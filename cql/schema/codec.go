@@ -39,6 +39,8 @@ func FormatOf(c Change) byte {
 
 func formatOfTables(tables ...*Table) byte {
 	switch {
+	case slices.ContainsFunc(tables, (*Table).HasAllFields):
+		return allFieldsFormat
 	case slices.ContainsFunc(tables, func(t *Table) bool {
 		return t.View != nil && slices.ContainsFunc(t.View.Where, ViewTerm.ComparesTuples)
 	}):
@@ -63,6 +65,15 @@ func formatOfTables(tables ...*Table) byte {
 const (
 	ownOrderFormat = 15
 	ownOrderKind   = 0x80 | types.Custom
+)
+
+// allFieldsFormat is the first format version that has View.AllFields.
+const allFieldsFormat = 15
+
+// These flags of a view share a byte.
+const (
+	strictFlag = 1 << iota
+	allFieldsFlag
 )
 
 // newestFormat is the greatest result of FormatOf.
@@ -281,7 +292,15 @@ func appendPlain(dst []byte, t *Table) []byte {
 		return appendTable(append(dst, opPutTable), t)
 	}
 	dst = append(appendTable(append(dst, opPutView), t), v.Base[:]...)
-	dst = binary.AppendUvarint(types.AppendBool(types.AppendBool(appendString(dst, v.BaseName), v.All), v.Strict), uint64(len(v.Where)))
+	var flags byte
+	if v.Strict {
+		flags |= strictFlag
+	}
+	if v.AllFields {
+		flags |= allFieldsFlag
+	}
+	dst = append(types.AppendBool(appendString(dst, v.BaseName), v.All), flags)
+	dst = binary.AppendUvarint(dst, uint64(len(v.Where)))
 	for _, x := range v.Where {
 		dst = binary.AppendUvarint(dst, uint64(len(x.Columns)))
 		for _, id := range x.Columns {
@@ -514,8 +533,10 @@ func (d *decoder) plain(op byte) *Table {
 	}
 	v := &View{}
 	copy(v.Base[:], d.Take(16))
-	v.BaseName, v.All, v.Strict = d.string(), d.bool(), d.bool()
-	d.Bad = d.Bad || v.Base == t.ID
+	v.BaseName, v.All = d.string(), d.bool()
+	flags := d.Byte()
+	v.Strict, v.AllFields = flags&strictFlag != 0, flags&allFieldsFlag != 0
+	d.Bad = d.Bad || v.Base == t.ID || flags > strictFlag|allFieldsFlag
 	for n := d.Count(1); n > 0 && !d.Bad; n-- {
 		x := ViewTerm{}
 		for m := d.Count(1); m > 0 && !d.Bad; m-- {

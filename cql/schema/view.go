@@ -22,7 +22,10 @@ type View struct {
 	// that column has the same value in the base row. The view row's marker is live exactly during that time. So a view row without a live
 	// marker is dead, even if it has live cells. Source: TableMetadata.enforceStrictLiveness.
 	Strict bool
-	Where  []ViewTerm
+	// AllFields is true if the partition key has a user type, whose values the view stores with all their fields. Otherwise a value from
+	// before an ALTER TYPE would lie in another partition than its literal. Views from before format 15 store the base table's bytes.
+	AllFields bool
+	Where     []ViewTerm
 }
 
 // NotNull is the Text of an IS NOT NULL term.
@@ -61,6 +64,9 @@ type ViewFilter struct {
 
 // IsStrict reports whether rows of t exist only as long as their row markers are live.
 func (t *Table) IsStrict() bool { return t.View != nil && t.View.Strict }
+
+// HasAllFields reports whether t is a view with View.AllFields.
+func (t *Table) HasAllFields() bool { return t.View != nil && t.View.AllFields }
 
 // ViewDef is a CREATE MATERIALIZED VIEW statement. Columns is empty for SELECT *. The callback Terms resolves the WHERE clause against the
 // base table.
@@ -273,6 +279,7 @@ func (b *viewBuilder) placeKey() error {
 		return cql.Invalidf("Cannot include more than one non-primary key column in materialized view primary key (got %s)", join(others))
 	}
 	b.t.View.Strict = len(others) == 1
+	b.t.View.AllFields = slices.ContainsFunc(b.t.PartitionKey, func(c *Column) bool { return c.Type.FirstUserType() != nil })
 	return nil
 }
 

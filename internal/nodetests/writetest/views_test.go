@@ -206,3 +206,44 @@ func viewsFollowTheRing(r *rig, draw func(int) int) {
 		}
 	}
 }
+
+// TestViewKeyFromBeforeAlterType finds rows by a key that they have with fewer fields than its literal, and removes them again.
+func TestViewKeyFromBeforeAlterType(t *testing.T) {
+	shapes := []struct{ typ, value string }{
+		{"frozen<place>", "{town: 'a'}"},
+		{"frozen<map<frozen<place>, frozen<list<frozen<place>>>>>", "{{town: 'a'}: [{town: 'b'}, {town: 'c'}]}"},
+		{"tuple<int, frozen<place>, int>", "(1, {town: 'a'})"},
+		{"vector<frozen<place>, 2>", "[{town: 'a'}, {town: 'b'}]"},
+	}
+	withViews(t, 1, func(r *rig) {
+		r.do(0, nil, "CREATE TYPE ks.place (town text)")
+		insert := func(table, k int) {
+			r.do(0, nil, "INSERT INTO ks.t%d (k, c, v) VALUES (%d, %s, %[3]s) USING TIMESTAMP 1", table, k, shapes[table].value)
+		}
+		for i, s := range shapes {
+			r.do(0, nil, "CREATE TABLE ks.t%d (k int, c %s, v %[2]s, PRIMARY KEY (k, c))", i, s.typ)
+			insert(i, 1)
+			insert(i, 2)
+		}
+		r.do(0, nil, "ALTER TYPE ks.place ADD street text")
+		for i := range shapes {
+			r.Run(r.conns[0], fmt.Sprintf("CREATE MATERIALIZED VIEW ks.by_v%d AS SELECT * FROM ks.t%[1]d "+
+				"WHERE k IS NOT NULL AND c IS NOT NULL AND v IS NOT NULL PRIMARY KEY (v, k, c)", i))
+		}
+		time.Sleep(time.Minute)
+		for i, s := range shapes {
+			insert(i, 2)
+			insert(i, 3)
+			keys := func(where string) string {
+				return strings.Join(r.pages(0, cql.One, fmt.Sprintf("SELECT JSON k FROM ks.by_v%d %s", i, where)), "")
+			}
+			if got := keys("WHERE v = " + s.value); got != `{"k": 1}{"k": 2}{"k": 3}` {
+				r.T.Errorf("%s: the view has %s", s.typ, got)
+			}
+			r.do(0, nil, "DELETE FROM ks.t%d WHERE k IN (1, 2)", i)
+			if got := keys(""); got != `{"k": 3}` {
+				r.T.Errorf("%s: after a deletion, the view has %s", s.typ, got)
+			}
+		}
+	})
+}

@@ -92,11 +92,19 @@ func (v *View) keyLength(key []byte, r *row.Row, e entry) (n int) {
 func (v *View) keyValue(column *schema.Column, key []byte, r *row.Row, e entry) []byte {
 	switch of := v.base.ByID[column.ID]; of.Kind {
 	case schema.PartitionKey:
-		return request.KeyComponent(v.base, key, of.Position)
+		return v.inKey(of, request.KeyComponent(v.base, key, of.Position))
 	case schema.Clustering:
-		return r.Clustering[of.Position]
+		return v.inKey(of, r.Clustering[of.Position])
 	}
 	return e.value
+}
+
+// inKey returns the value of a column of the base table as the view's primary key holds it.
+func (v *View) inKey(of *schema.Column, value []byte) []byte {
+	if v.table.HasAllFields() && v.table.ByID[of.ID].Kind == schema.PartitionKey {
+		return of.Type.WithAllFields(value)
+	}
+	return value
 }
 
 // Append appends the view's changes, of which there are none if the view's row stays the same. The mutations share no memory with c.
@@ -137,7 +145,7 @@ func (v *View) matches(key []byte, r *row.Row) bool {
 type entry struct {
 	there bool
 	cell  *row.Cell // the cell of the view's additional key column (View.extra)
-	value []byte    // value of that cell
+	value []byte    // value of that cell, as the view's key holds it
 }
 
 // entry returns the view row that a base row has, if any.
@@ -149,7 +157,7 @@ func (v *View) entry(r *row.Row, now int64) entry {
 		return entry{there: r.IsLive(now)}
 	}
 	if c := r.Cell(v.extra.ID); c != nil && c.IsLive(now) {
-		return entry{true, c, c.Value}
+		return entry{true, c, v.inKey(v.extra, c.Value)}
 	}
 	return entry{}
 }
