@@ -36,9 +36,9 @@ func (r *Restrictions) AppendKeys(dst [][]byte, env *Env) ([][]byte, error) {
 			return dst, err
 		}
 	}
-	if r.Table.HasAllFields() {
+	if r.Table.HasOneForm() {
 		for i := start; i < len(dst); i++ {
-			dst[i] = withAllFields(r.Table, dst[i])
+			dst[i] = storedViewKey(r.Table, dst[i])
 		}
 	}
 	if r.token == nil {
@@ -57,11 +57,11 @@ func (r *Restrictions) AppendKeys(dst [][]byte, env *Env) ([][]byte, error) {
 	return kept, nil
 }
 
-// withAllFields returns a partition key in which no value of a user type lacks fields.
-func withAllFields(t *schema.Table, key []byte) []byte {
+// storedViewKey returns a partition key in the form in which a view stores it.
+func storedViewKey(t *schema.Table, key []byte) []byte {
 	values := make([][]byte, len(t.PartitionKey))
 	for i, c := range t.PartitionKey {
-		values[i] = c.Type.WithAllFields(request.KeyComponent(t, key, i))
+		values[i] = t.InKey(c, request.KeyComponent(t, key, i))
 	}
 	return request.JoinKey(values)
 }

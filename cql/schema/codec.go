@@ -39,8 +39,8 @@ func FormatOf(c Change) byte {
 
 func formatOfTables(tables ...*Table) byte {
 	switch {
-	case slices.ContainsFunc(tables, (*Table).HasAllFields):
-		return allFieldsFormat
+	case slices.ContainsFunc(tables, (*Table).HasOneForm):
+		return oneFormFormat
 	case slices.ContainsFunc(tables, func(t *Table) bool {
 		return t.View != nil && slices.ContainsFunc(t.View.Where, ViewTerm.ComparesTuples)
 	}):
@@ -67,13 +67,13 @@ const (
 	ownOrderKind   = 0x80 | types.Custom
 )
 
-// allFieldsFormat is the first format version that has View.AllFields.
-const allFieldsFormat = 15
+// oneFormFormat is the first format version that has View.OneForm.
+const oneFormFormat = 15
 
-// These flags of a view share a byte.
+// These flags of a view share a byte. With oneFormFlag, the list View.OneForm follows.
 const (
 	strictFlag = 1 << iota
-	allFieldsFlag
+	oneFormFlag
 )
 
 // newestFormat is the greatest result of FormatOf.
@@ -296,10 +296,16 @@ func appendPlain(dst []byte, t *Table) []byte {
 	if v.Strict {
 		flags |= strictFlag
 	}
-	if v.AllFields {
-		flags |= allFieldsFlag
+	if t.HasOneForm() {
+		flags |= oneFormFlag
 	}
 	dst = append(types.AppendBool(appendString(dst, v.BaseName), v.All), flags)
+	if t.HasOneForm() {
+		dst = binary.AppendUvarint(dst, uint64(len(v.OneForm)))
+		for _, id := range v.OneForm {
+			dst = binary.AppendUvarint(dst, uint64(id))
+		}
+	}
 	dst = binary.AppendUvarint(dst, uint64(len(v.Where)))
 	for _, x := range v.Where {
 		dst = binary.AppendUvarint(dst, uint64(len(x.Columns)))
@@ -535,8 +541,14 @@ func (d *decoder) plain(op byte) *Table {
 	copy(v.Base[:], d.Take(16))
 	v.BaseName, v.All = d.string(), d.bool()
 	flags := d.Byte()
-	v.Strict, v.AllFields = flags&strictFlag != 0, flags&allFieldsFlag != 0
-	d.Bad = d.Bad || v.Base == t.ID || flags > strictFlag|allFieldsFlag
+	v.Strict = flags&strictFlag != 0
+	if flags&oneFormFlag != 0 {
+		for n := d.Count(1); n > 0 && !d.Bad; n-- {
+			v.OneForm = append(v.OneForm, d.id())
+		}
+		d.Bad = d.Bad || len(v.OneForm) == 0
+	}
+	d.Bad = d.Bad || v.Base == t.ID || flags > strictFlag|oneFormFlag
 	for n := d.Count(1); n > 0 && !d.Bad; n-- {
 		x := ViewTerm{}
 		for m := d.Count(1); m > 0 && !d.Bad; m-- {

@@ -22,10 +22,10 @@ type View struct {
 	// that column has the same value in the base row. The view row's marker is live exactly during that time. So a view row without a live
 	// marker is dead, even if it has live cells. Source: TableMetadata.enforceStrictLiveness.
 	Strict bool
-	// AllFields is true if the partition key has a user type, whose values the view stores with all their fields. Otherwise a value from
-	// before an ALTER TYPE would lie in another partition than its literal. Views from before format 15 store the base table's bytes.
-	AllFields bool
-	Where     []ViewTerm
+	// OneForm lists the columns of the partition key whose values the view stores in their types.Type.OneForm. Equal values would otherwise
+	// lie in different partitions. Views from before format 15 have no such column.
+	OneForm []ColumnID
+	Where   []ViewTerm
 }
 
 // NotNull is the Text of an IS NOT NULL term.
@@ -65,8 +65,16 @@ type ViewFilter struct {
 // IsStrict reports whether rows of t exist only as long as their row markers are live.
 func (t *Table) IsStrict() bool { return t.View != nil && t.View.Strict }
 
-// HasAllFields reports whether t is a view with View.AllFields.
-func (t *Table) HasAllFields() bool { return t.View != nil && t.View.AllFields }
+// HasOneForm reports whether t is a view with a column in View.OneForm.
+func (t *Table) HasOneForm() bool { return t.View != nil && len(t.View.OneForm) > 0 }
+
+// InKey returns the value of a column as the primary key of the view t holds it.
+func (t *Table) InKey(c *Column, value []byte) []byte {
+	if slices.Contains(t.View.OneForm, c.ID) {
+		return c.Type.OneForm(value)
+	}
+	return value
+}
 
 // ViewDef is a CREATE MATERIALIZED VIEW statement. Columns is empty for SELECT *. The callback Terms resolves the WHERE clause against the
 // base table.
@@ -279,7 +287,12 @@ func (b *viewBuilder) placeKey() error {
 		return cql.Invalidf("Cannot include more than one non-primary key column in materialized view primary key (got %s)", join(others))
 	}
 	b.t.View.Strict = len(others) == 1
-	b.t.View.AllFields = slices.ContainsFunc(b.t.PartitionKey, func(c *Column) bool { return c.Type.FirstUserType() != nil })
+	// A row of the base table may show any of the forms in which its clustering was written.
+	for _, c := range b.t.PartitionKey {
+		if c.Type.FirstUserType() != nil || b.base.ByID[c.ID].Kind == Clustering && c.Type.HasEqualForms() {
+			b.t.View.OneForm = append(b.t.View.OneForm, c.ID)
+		}
+	}
 	return nil
 }
 

@@ -204,15 +204,15 @@ func (p *writeParams) index(o *planner.Operation, b *request.Builder, key []byte
 
 // discard deletes each element of the stored list that equals an element of v.
 func (p *writeParams) discard(o *planner.Operation, v []byte, b *request.Builder, key []byte, clustering [][]byte) error {
-	unwanted := map[string]bool{}
+	unwanted, of := map[string]bool{}, o.Column.Type.Elems[0]
 	if err := eachElement(v, func(e []byte) error {
-		unwanted[string(e)] = true
+		unwanted[string(of.WithAllFields(e))] = true
 		return p.st.built.Take(len(e) + 32)
 	}); err != nil {
 		return err
 	}
 	for _, c := range p.stored(o, key, clustering) {
-		if unwanted[string(c.Value)] {
+		if unwanted[string(of.WithAllFields(c.Value))] {
 			p.cell(o, b, c.Path, nil)
 		}
 	}

@@ -125,6 +125,12 @@ var wrongAverages = map[string]string{
 	"x7fee42d130773b76,x7fee42d130773b76,xffee42d130773b76":                             "ok DoubleType x7fd42c8b75a4d24f", // 1.7e308 / 3 is not 6e307
 }
 
+// wrongDates maps the timestamps before 1970 that Cassandra puts into the next day to their right dates.
+var wrongDates = map[string]string{
+	"xffffffffffffffff": "ok SimpleDateType x7fffffff", // 1969-12-31 23:59:59.999
+	"xfffffffffad9a3ff": "ok SimpleDateType x7ffffffe", // 1969-12-30 23:59:59.999
+}
+
 // TestCallsGolden compares the results of functions with those of Cassandra 5.0.6. Each line has the kind, the name,
 // the class names of the arguments, the values and the result.
 func TestCallsGolden(t *testing.T) {
@@ -136,6 +142,9 @@ func TestCallsGolden(t *testing.T) {
 		field := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		field[4] = nans.Replace(field[4])
 		if right, wrong := wrongAverages[field[3]]; wrong && strings.HasSuffix(field[1], "avg") {
+			field[4] = right
+		}
+		if right, wrong := wrongDates[field[3]]; wrong && strings.HasSuffix(field[1], "_date") && field[2] == "TimestampType" {
 			field[4] = right
 		}
 		f := exact(t, field[1], parseTypes(t, field[2]))

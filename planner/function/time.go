@@ -89,12 +89,11 @@ func millisOf(t *types.Type, v []byte) int64 {
 	return types.Int64(v)
 }
 
-// dateOf returns the date for Unix milliseconds. Before 1970, partial days are rounded to the later day, as in
-// Cassandra.
-func dateOf(ms int64) []byte { return types.AppendDate(nil, int32(ms/dayMillis)) }
+// dateOf returns the date for Unix milliseconds. Deviation: before 1970, Cassandra rounds a partial day to the next one.
+func dateOf(ms int64) []byte { return types.AppendDate(nil, int32(floorDiv(ms, dayMillis))) }
 
 // isDate reports whether the type date reaches a time in Unix milliseconds.
-func isDate(ms int64) bool { return fits(types.TInt, ms/dayMillis) }
+func isDate(ms int64) bool { return fits(types.TInt, floorDiv(ms, dayMillis)) }
 
 // toDate returns the function to_date for a timeuuid or a timestamp.
 func toDate(from *types.Type) *Function {
@@ -115,7 +114,12 @@ func outOfRange(t *types.Type) string { return "The result does not fit the type
 func timestampOf(ms int64) []byte { return types.AppendInt64(nil, ms) }
 
 // floorDiv returns a/b rounded down. b must be positive.
-func floorDiv(a, b int64) int64 { return (a - modulo(a, b)) / b }
+func floorDiv(a, b int64) int64 {
+	if a%b < 0 {
+		return a/b - 1
+	}
+	return a / b
+}
 
 // modulo returns a mod b in [0, b). b must be positive.
 func modulo(a, b int64) int64 {

@@ -35,7 +35,7 @@ const (
 	V12 Version = 12 // joint moves in the metadata log (cluster/metadata/joint.go), records of single repairs, and analyzers other than STANDARD
 	V13 Version = 13 // ColumnCompressor in the schema and in SSTables (storage/internal/columnar), and analyzers with the filters of a language
 	V14 Version = 14 // materialized views that filter by a tuple of columns
-	V15 Version = 15 // columns of Thrift's classes that sort as in Cassandra (types.Type.OwnOrder), and schema.View.AllFields
+	V15 Version = 15 // columns of Thrift's classes that sort as in Cassandra (types.Type.OwnOrder), and schema.View.OneForm
 
 	// Newest is the latest version that this program knows.
 	Newest = V15

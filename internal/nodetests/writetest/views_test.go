@@ -247,3 +247,42 @@ func TestViewKeyFromBeforeAlterType(t *testing.T) {
 		}
 	})
 }
+
+// TestViewKeyInTwoForms writes a row under two equal clusterings, one of which is flushed. The view must have it once, and then lose it.
+func TestViewKeyInTwoForms(t *testing.T) {
+	withViews(t, 1, func(r *rig) {
+		for i, c := range [][3]string{
+			{"decimal", "1.0", "1.00"}, {"decimal", "100", "1e2"}, {"decimal", "0.0", "0"}, {"tuple<int, int>", "(1)", "(1, null)"},
+			{"varint", "1", "blob_as_varint(0x0001)"}, {"frozen<list<decimal>>", "[2.50]", "[2.5]"},
+			{"double", "NaN", "blob_as_double(0xfff8000000000002)"},
+		} {
+			fill := strings.NewReplacer("$n", fmt.Sprint(i), "$type", c[0], "$a", c[1], "$b", c[2]).Replace
+			expect := func(where, want string) {
+				if got := strings.Join(r.pages(0, cql.One, fill("SELECT JSON v FROM ks.v$n "+where)), ""); got != want {
+					r.T.Errorf("%q: the view has %s, want %s", c, got, want)
+				}
+			}
+			r.Run(r.conns[0], fill("CREATE TABLE ks.t$n (k int, c $type, v int, PRIMARY KEY (k, c))"),
+				fill("CREATE MATERIALIZED VIEW ks.v$n AS SELECT * FROM ks.t$n WHERE k IS NOT NULL AND c IS NOT NULL PRIMARY KEY (c, k)"),
+				fill("INSERT INTO ks.t$n (k, c, v) VALUES (1, $a, 1)"))
+			r.Tool(0, "flush")
+			r.Run(r.conns[0], fill("INSERT INTO ks.t$n (k, c, v) VALUES (1, $b, 2)"), fill("UPDATE ks.t$n SET v = 3 WHERE k = 1 AND c = $b"))
+			for _, where := range []string{"", "WHERE c = $a", "WHERE c = $b", "WHERE c IN ($a, $b)"} {
+				expect(where, `{"v": 3}`)
+			}
+			r.Run(r.conns[0], fill("DELETE FROM ks.t$n WHERE k = 1"))
+			expect("", "")
+		}
+	})
+}
+
+func TestListLosesValueFromBeforeAlterType(t *testing.T) {
+	withViews(t, 1, func(r *rig) {
+		r.Run(r.conns[0], "CREATE TYPE ks.place (town text)", "CREATE TABLE ks.trips (k int PRIMARY KEY, l list<frozen<place>>)",
+			"INSERT INTO ks.trips (k, l) VALUES (1, [{town: 'a'}, {town: 'b'}])", "ALTER TYPE ks.place ADD street text",
+			"UPDATE ks.trips SET l = l - [{town: 'a'}, {town: 'b', street: 'x'}] WHERE k = 1")
+		if got := r.pages(0, cql.One, "SELECT JSON l FROM ks.trips"); got[0] != `{"l": [{"town": "b", "street": null}]}` {
+			r.T.Error(got)
+		}
+	})
+}

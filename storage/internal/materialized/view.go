@@ -92,19 +92,11 @@ func (v *View) keyLength(key []byte, r *row.Row, e entry) (n int) {
 func (v *View) keyValue(column *schema.Column, key []byte, r *row.Row, e entry) []byte {
 	switch of := v.base.ByID[column.ID]; of.Kind {
 	case schema.PartitionKey:
-		return v.inKey(of, request.KeyComponent(v.base, key, of.Position))
+		return v.table.InKey(of, request.KeyComponent(v.base, key, of.Position))
 	case schema.Clustering:
-		return v.inKey(of, r.Clustering[of.Position])
+		return v.table.InKey(of, r.Clustering[of.Position])
 	}
 	return e.value
-}
-
-// inKey returns the value of a column of the base table as the view's primary key holds it.
-func (v *View) inKey(of *schema.Column, value []byte) []byte {
-	if v.table.HasAllFields() && v.table.ByID[of.ID].Kind == schema.PartitionKey {
-		return of.Type.WithAllFields(value)
-	}
-	return value
 }
 
 // Append appends the view's changes, of which there are none if the view's row stays the same. The mutations share no memory with c.
@@ -157,7 +149,7 @@ func (v *View) entry(r *row.Row, now int64) entry {
 		return entry{there: r.IsLive(now)}
 	}
 	if c := r.Cell(v.extra.ID); c != nil && c.IsLive(now) {
-		return entry{true, c, v.inKey(v.extra, c.Value)}
+		return entry{true, c, v.table.InKey(v.extra, c.Value)}
 	}
 	return entry{}
 }

@@ -1,5 +1,0 @@
-//go:build !linux
-
-package logfolder
-
-func timesOf(string) fileTimes { return fileTimes{} }
