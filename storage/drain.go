@@ -51,6 +51,11 @@ func (e *Engine) Drain(ctx context.Context) error {
 	if e.archiver != nil {
 		e.archiver.CatchUp(ctx, true)
 	}
+	// A log without records is in nobody's way if its volume is hidden, and comes back later.
+	e.bg.Report(e.log.Roll(), "closing of the commit log's last segment")
+	if e.archiver != nil {
+		e.archiver.CatchUp(ctx, false)
+	}
 	return e.releaseLog()
 }
 

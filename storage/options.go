@@ -47,10 +47,12 @@ type Options struct {
 	FS vfs.FS
 	// CommitLogDir is the folder of the commit log; "" means commitlog within the engine's folder.
 	CommitLogDir string
-	Sync         SyncMode
-	SyncPeriod   time.Duration // commitlog_sync_period
-	GroupWindow  time.Duration // commitlog_sync_group_window
-	SegmentSize  int           // commitlog_segment_size, in bytes
+	// ClaimLog, unless nil, is called between the replay and the first write. It returns the name for the new segments.
+	ClaimLog    func() (string, error)
+	Sync        SyncMode
+	SyncPeriod  time.Duration // commitlog_sync_period
+	GroupWindow time.Duration // commitlog_sync_group_window
+	SegmentSize int           // commitlog_segment_size, in bytes
 	// ShortSegment, unless 0, makes segments end at this many bytes, for a volume that has no room for whole ones. SegmentSize still
 	// limits the size of a write, and a write that exceeds ShortSegment gets a segment to itself.
 	ShortSegment int

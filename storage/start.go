@@ -61,6 +61,9 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		if err := e.replayLog(s, &stats); err != nil {
 			return stats, err
 		}
+		if err := claimLog(e); err != nil {
+			return stats, err
+		}
 		e.counterIDs.Start(e.log.LastSequence(), func(id schema.UUID) bool { return e.tables.Get(id) != nil })
 		e.bg.Report(e.runs.NoteTruncation(e.manifest), "record of the last truncation")
 		e.noteSchema(s, nil)
@@ -117,6 +120,16 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		e.undo.Run()
 	}
 	return stats, err
+}
+
+// claimLog gives the new segments the name of this start.
+func claimLog(e *Engine) error {
+	if e.opts.ClaimLog == nil {
+		return nil
+	}
+	start, err := e.opts.ClaimLog()
+	e.log.SetName(start)
+	return err
 }
 
 func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
@@ -262,7 +275,7 @@ func (e *Engine) openLog(stats *Stats) (emptied bool, err error) {
 			gone = max(gone, e.changes.Covered())
 		}
 		if emptied || e.opts.Restored || e.opts.Archive != nil { // new segment ids must differ from old ones in an archive
-			e.log.NumberFrom(uint64(e.opts.latest().UnixMilli()))
+			e.log.NumberFrom(e.opts.latest())
 		}
 	}
 	if gone == 0 {

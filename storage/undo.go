@@ -17,8 +17,11 @@ func (e *Engine) assembleUndo() {
 	if e.log == nil || (o.Undo.Window == 0 && !undo.Exists(o.FS, e.logDir)) {
 		return
 	}
+	if o.Undo.Expiry == nil {
+		o.Undo.Expiry = o.now
+	}
 	k := undo.New(o.Undo, undo.Host{
-		Root: e.root, Tables: e.tables, Log: e.log, LogDir: e.logDir, Partitioner: o.Partitioner, Trusted: o.now, CopyMemory: o.MemtableSpace / copyPart,
+		Root: e.root, Tables: e.tables, Log: e.log, LogDir: e.logDir, Partitioner: o.Partitioner, CopyMemory: o.MemtableSpace / copyPart,
 		Spare: func() (int64, error) {
 			s, err := e.limits.space(e.MemoryBytes())
 			return s.Spare, err

@@ -137,6 +137,33 @@ func TestUndoWindowGivesWay(t *testing.T) {
 	}
 }
 
+// TestUndoWindowWaitsForFreedSpace has a volume that goes on counting deleted files, as Btrfs does until its next commit.
+func TestUndoWindowWaitsForFreedSpace(t *testing.T) {
+	r := newUndoRig(t)
+	r.o.FS = spaceFS{r.o.FS, r.free.Load}
+	r.reopen()
+	r.run(100)
+	r.free.Store((1<<30)/5 - r.undo.Status().Bytes/10)
+	r.run(5)
+	r.expect(false, 1005)
+	r.expect(true, 1090)
+	r.run(300) // the space never comes
+	r.expect(false, 1400)
+}
+
+func TestUndoWindowKeepsItsLimit(t *testing.T) {
+	r := newUndoRig(t)
+	r.run(100)
+	r.o.Undo.MaxBytes = r.undo.Status().Bytes / 2
+	r.reopen()
+	for range 100 {
+		if r.run(1); r.undo.Status().Bytes > r.o.Undo.MaxBytes {
+			t.Fatalf("the status is %+v, and the limit %d", r.undo.Status(), r.o.Undo.MaxBytes)
+		}
+	}
+	r.expect(true, 1199)
+}
+
 func TestUndoWindowRefusesUnknownTimes(t *testing.T) {
 	r := newUndoRig(t)
 	r.run(10)

@@ -48,6 +48,8 @@ type Budget struct {
 	streamBytes [len(tuning.StreamRates)]int64
 	// logSegment is the size at which a segment of the commit log ends, and logSpace limits the whole log. 0 leaves a size to the engine.
 	logSegment, logSpace int64
+	// history limits the files of the undo window, unless it is 0.
+	history int64
 	// pace lets large requests wait for the garbage collector. It is nil unless the node has the process to itself.
 	pace func(bytes int)
 }
@@ -134,7 +136,9 @@ const (
 // Divide returns the budget of a node that has the process to itself.
 func Divide(cfg *config.Config) (Budget, error) {
 	b, err := divide(cfg, machine{physicalMemory(), cgroup.MemoryLimit(), runtime.GOMAXPROCS(0)})
-	b.sizeLog(cfg, logVolume(cfg))
+	log := logVolume(cfg)
+	b.sizeLog(cfg, log)
+	b.sizeHistory(cfg, log, volumeOf(cfg.DataDir))
 	return b, err
 }
 

@@ -3,8 +3,10 @@ package instance
 import (
 	"cmp"
 	"path/filepath"
+	"slices"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -19,7 +21,10 @@ type volume struct {
 
 // logVolume returns the volume of the commit log. The log's folder need not exist yet.
 func logVolume(cfg *config.Config) volume {
-	dir := cmp.Or(cfg.CommitlogDir, filepath.Join(cfg.DataDir, "commitlog"))
+	return volumeOf(cmp.Or(cfg.CommitlogDir, filepath.Join(cfg.DataDir, "commitlog")))
+}
+
+func volumeOf(dir string) volume {
 	for {
 		if _, total, err := (vfs.OS{}).Space(dir); err == nil {
 			return volume{total, isTmpfs(dir)}
@@ -54,6 +59,25 @@ func (b *Budget) sizeLog(cfg *config.Config, v volume) {
 		return
 	}
 	b.logSpace = cmp.Or(b.logSpace, min(b.limit/logPart, room/logVolumePart, max(b.memtables, maxMemtables)))
-	// The log's memory is taken from the room for garbage. Taking it from the shares would refuse requests that a node on a disk serves.
-	b.heap -= min(b.logSpace, max(b.heap-b.memtables-b.cache-cfg.RowCacheBytes, 0)/4)
+	b.reserveForFiles(cfg, b.logSpace)
+}
+
+// historyPart says that an undo window on a volume in memory gets 1/historyPart of the memory limit.
+const historyPart = 8
+
+// sizeHistory limits the undo window if any of its volumes is in memory.
+func (b *Budget) sizeHistory(cfg *config.Config, volumes ...volume) {
+	if !slices.ContainsFunc(volumes, func(v volume) bool { return v.inMemory }) {
+		return
+	}
+	b.history = b.limit / historyPart
+	if cfg.Tuning.Of(tuning.UndoWindow) > 0 {
+		b.reserveForFiles(cfg, b.history)
+	}
+}
+
+// reserveForFiles takes the memory for files on a tmpfs from the room for garbage. Taking it from the shares would refuse requests that a
+// node on a disk serves.
+func (b *Budget) reserveForFiles(cfg *config.Config, bytes int64) {
+	b.heap -= min(bytes, max(b.heap-b.memtables-b.cache-cfg.RowCacheBytes, 0)/4)
 }

@@ -38,6 +38,7 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/savedcache"
+	"github.com/helenusdb/helenus/storage/undo"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -270,6 +271,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 		SavedCaches: savedcache.Options{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
 		Memory:      ram.NewPool(b.work).PacedBy(b.pace),
 		Archive:     archiver(&cfg.Archiving),
+		Undo:        undo.Options{MaxBytes: b.history},
 		Tombstones:  reading.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(cfg.TombstoneFailure())},
 
 		Compatibility: format.ModeNamed(cfg.StorageCompatibilityMode), RestoreDespiteGaps: cfg.Archiving.DespiteGaps,

@@ -152,7 +152,7 @@ func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
 	own := hex.EncodeToString(localdata.EventsID[:])
 	return d.reserve.Lend(func(name string) reserve.Share {
 		parts := strings.Split(name, "/") // keyspace, table-id, and so on
-		if len(parts) == 1 {
+		if len(parts) == 1 || strings.HasPrefix(parts[len(parts)-1], vfs.LogMarkName) {
 			return reserve.All
 		}
 		switch id := parts[1][strings.LastIndexByte(parts[1], '-')+1:]; {

@@ -171,7 +171,7 @@ func (b *externalFolder) hasHome(fsys vfs.FS, home string) bool {
 // externalFolders returns the configured folders that lie outside the data folder.
 func (o *Options) externalFolders() []externalFolder {
 	list := []externalFolder{
-		{"commitlog_directory", o.Storage.CommitLogDir, regexp.MustCompile(`^(commitlog-[0-9a-f]{16}\.log|archived\.journal(\.new)?)$`), false},
+		{"commitlog_directory", o.Storage.CommitLogDir, regexp.MustCompile(`^(commitlog-[0-9a-f]{16}\.log|archived\.journal(\.new)?|undo|archiving)$`), false},
 		{"saved_caches_directory", o.Storage.SavedCaches.Dir, regexp.MustCompile(`^(keys|rows)\.cache(\.new)?$`), true},
 	}
 	if c := o.Storage.CDC; c != nil {
@@ -334,11 +334,15 @@ func (n *Node) logFolders(r *nodeRestore) logfolder.Folders {
 // takeLog ties the commit log to this start.
 func (n *Node) takeLog(ctx context.Context, r *nodeRestore) error {
 	defer n.disks.lendReserve()()
-	moved, err := n.logFolders(r).Take(n.opts.Log)
-	if err == nil && moved && mayBeEncrypted(&n.opts) { // the first check has not seen these files
+	hold, err := n.logFolders(r).Take(n.opts.Log)
+	if err != nil {
+		return err
+	}
+	n.heldLog, n.opts.Storage.ClaimLog = hold, hold.Claim
+	if hold.Moved && mayBeEncrypted(&n.opts) { // the first check has not seen these files
 		return n.Encryption.Check(ctx)
 	}
-	return err
+	return nil
 }
 
 // removeUnfinishedSaves deletes the files that were about to replace one of the node's own when it crashed. They have the suffix ".new",
@@ -398,5 +402,5 @@ func (n *Node) unlock() error {
 	if n.lock == nil {
 		return nil
 	}
-	return n.lock.Close()
+	return errors.Join(n.heldLog.Close(), n.lock.Close())
 }

@@ -61,6 +61,7 @@ import (
 	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/logfolder"
 	"github.com/helenusdb/helenus/storage/smallfile"
 )
 
@@ -85,9 +86,10 @@ type Node struct {
 	tracer     *tracing.Tracer
 	disks      *dataDisks
 	Encryption *atrest.Service
-	lock       io.Closer      // keeps other processes out of the node's folder; nil in memory
-	folder     *format.Folder // nil in memory
-	gaps       *refill.Gaps   // the rows that this node has lost
+	lock       io.Closer       // keeps other processes out of the node's folder; nil in memory
+	heldLog    *logfolder.Hold // nil in memory
+	folder     *format.Folder  // nil in memory
+	gaps       *refill.Gaps    // the rows that this node has lost
 	roster     *roster
 	net        internode.Network
 	peers      *internode.Peers // the same object as the field "net"; nil on a standalone node

@@ -79,7 +79,7 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats
 	o.Compaction.ExpiryLimit = func(t *schema.Table) int64 {
 		return min(feed.ExpiryLimit(n.view.Metadata(), n.self.ID, t), n.clock.Removable().Unix())
 	}
-	o.Undo.Window, o.Undo.Now = n.settings.AtStart().Duration(tuning.UndoWindow), n.clock.Wall
+	o.Undo.Window, o.Undo.Now, o.Undo.Expiry = n.settings.AtStart().Duration(tuning.UndoWindow), n.clock.Wall, n.clock.Removable
 	o.Undo.Shares = tableops.UndoShares(n.view, n.gaps, n.self, n.opts.Partitioner)
 	o.Feeds.Feeds, o.Feeds.Epoch = feed.Queues(n.view.Metadata(), n.self), n.view.Metadata().Epoch
 	if n.folder != nil {

@@ -77,7 +77,7 @@ type Options struct {
 // New returns an archiver that goes on where the previous run has stopped.
 func New(log *commitlog.Log, bg *background.Group, o Options) *Archiver {
 	a := &Archiver{opts: o, log: log, bg: bg, turn: make(chan struct{}, 1)}
-	a.last = a.archived()
+	a.last = min(a.archived(), log.Newest()) // the list may be that of a later log, whose segments were set aside
 	for _, s := range log.Closed(0) {
 		if s.ID <= a.last {
 			a.upTo.Store(s.Last)
@@ -122,7 +122,7 @@ func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 		}
 	}
 	for _, s := range a.log.Closed(a.last) {
-		err := a.archive(ctx, s.Path)
+		err := a.archive(ctx, s)
 		if err == nil {
 			err = a.noteArchived(s.ID)
 		}
@@ -149,7 +149,11 @@ const outgoingName = "archiving"
 // version in the header. The version makes older releases refuse the copy. Those releases would otherwise restore the copy and shorten all
 // expiry times that lie after 2038. The version cannot go into the log's own segment, because the first releases with V7 would treat that
 // segment as torn and delete it.
-func (a *Archiver) archive(ctx context.Context, segment string) error {
+func (a *Archiver) archive(ctx context.Context, s commitlog.Segment) error {
+	if s.Empty {
+		return nil
+	}
+	segment := s.Path
 	fsys, name, v := a.opts.FS, path.Base(segment), a.opts.Folder.Version()
 	if v < format.V7 {
 		return a.opts.Copy(ctx, segment, name)

@@ -2,10 +2,8 @@ package commitlog
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"path"
 
 	"github.com/helenusdb/helenus/storage/format"
@@ -19,6 +17,8 @@ type Segment struct {
 	// record.
 	Path string
 	Last uint64
+	// Empty says that the segment has no records.
+	Empty bool
 }
 
 // Closed returns the closed segments whose ids are greater than the given id, oldest first.
@@ -28,10 +28,17 @@ func (l *Log) Closed(after uint64) []Segment {
 	var out []Segment
 	for i, s := range l.closed {
 		if s.id > after && s.id < l.durable {
-			out = append(out, Segment{s.id, path.Join(l.dir, segmentName(s.id)), l.lastLocked(i)})
+			out = append(out, Segment{s.id, path.Join(l.dir, segmentName(s.id)), l.lastLocked(i), l.lastLocked(i) < s.first})
 		}
 	}
 	return out
+}
+
+// Newest returns the id of the newest segment that was begun. All later ones get higher ids.
+func (l *Log) Newest() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.segment
 }
 
 // Identity returns the number by which the segments of this log differ from those of other logs. Call it after the replay.
@@ -58,7 +65,7 @@ type ArchivedSegment struct {
 }
 
 // ReadSegment calls f with each record of a segment file, which may have any name and come from any log. The error
-// wraps ErrCorrupt if the file has no valid segment header. An error of f ends the call.
+// wraps ErrCorrupt if the file has no valid segment header. An error of f ends the call. It holds only a part of the file in memory.
 func ReadSegment(fsys vfs.FS, name string, f func(Record) error) (ArchivedSegment, error) {
 	var s ArchivedSegment
 	file, err := fsys.Open(name)
@@ -73,8 +80,9 @@ func ReadSegment(fsys vfs.FS, name string, f func(Record) error) (ArchivedSegmen
 	if size < segmentHeader || size > maxArchived {
 		return s, fmt.Errorf("%s: a file of %d bytes cannot be a commit log segment: %w", name, size, ErrCorrupt)
 	}
-	b := make([]byte, size)
-	if n, err := file.ReadAt(b, 0); n < len(b) && !errors.Is(err, io.EOF) {
+	w := window{file: file, size: int(size)}
+	b, err := w.from(0, segmentHeader)
+	if err != nil {
 		return s, fmt.Errorf("read %s: %w", name, err)
 	}
 	if err := checkSegment(b, name); err != nil {
@@ -88,8 +96,11 @@ func ReadSegment(fsys vfs.FS, name string, f func(Record) error) (ArchivedSegmen
 	s.First, s.Log = next, binary.LittleEndian.Uint32(b[logPosition:])
 	var sums summer
 	pos := segmentHeader
-	for ; pos < len(b); next++ {
-		r, ok := sums.parse(b, s.ID, pos)
+	for ; pos < w.size; next++ {
+		if b, err = w.record(pos, next); err != nil {
+			return s, fmt.Errorf("read %s: %w", name, err)
+		}
+		r, ok := sums.parseFirst(b, s.ID, pos)
 		if !ok || r.seq != next {
 			break
 		}
@@ -99,8 +110,8 @@ func ReadSegment(fsys vfs.FS, name string, f func(Record) error) (ArchivedSegmen
 		s.Records++
 		pos += r.size()
 	}
-	if pos < len(b) {
-		s.Torn = significant(b[pos:])
+	if s.Torn, err = w.significantFrom(pos); err != nil {
+		return s, fmt.Errorf("read %s: %w", name, err)
 	}
 	return s, nil
 }

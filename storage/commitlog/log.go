@@ -161,6 +161,8 @@ type Log struct {
 	sealed uint64
 	// identity is the field "log" of the segments' headers. It does not change after the replay.
 	identity uint32
+	// name ends the ids of new segments, unless it is 0. It does not change after Start.
+	name uint64
 }
 
 // part is a run of consecutive records in one segment.

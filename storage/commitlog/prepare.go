@@ -18,7 +18,7 @@ func (l *Log) prepare() {
 	for {
 		l.mu.Lock()
 		over := l.closing || l.err != nil
-		id, need := l.prepared+1, l.prepared <= l.segment
+		id, need := l.idAfter(l.prepared), l.prepared <= l.segment
 		l.mu.Unlock()
 		if over {
 			l.dropReady()
@@ -46,9 +46,10 @@ func (l *Log) prepare() {
 
 // prepareLocked prepares the next segment.
 func (l *Log) prepareLocked() {
-	f, err := l.newSegment(l.prepared + 1)
+	id := l.idAfter(l.prepared)
+	f, err := l.newSegment(id)
 	if l.lack = err; err == nil {
-		l.prepared++
+		l.prepared = id
 		l.ready = append(l.ready, file{File: f, segment: l.prepared})
 	}
 }

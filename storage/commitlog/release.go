@@ -18,9 +18,35 @@ func (l *Log) rollLocked() {
 	if l.open {
 		l.closed = append(l.closed, segmentInfo{l.segment, l.first, int64(l.pos)})
 	}
-	l.segment++
+	l.segment = l.idAfter(l.segment)
 	l.open, l.cut = true, false
 	l.first, l.pos, l.synced = l.seq, segmentHeader, segmentHeader
+}
+
+// Roll durably begins a segment without records, so that all records can be released. Its header keeps the next sequence number.
+func (l *Log) Roll() error {
+	if err := l.beginEmpty(); err != nil {
+		return err
+	}
+	return l.Sync()
+}
+
+func (l *Log) beginEmpty() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open && l.pos == segmentHeader {
+		return nil
+	}
+	l.cut = true
+	if err := l.awaitRoomLocked(0); err != nil {
+		return err
+	}
+	l.partLocked()
+	// The folder of a drained node must not change any more, so the next segment is prepared now.
+	for l.prepared <= l.segment && l.lack == nil && l.refusedLocked() == nil {
+		l.room.Wait()
+	}
+	return nil
 }
 
 // lastLocked returns the last sequence number of the i-th closed segment.

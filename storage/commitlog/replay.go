@@ -48,6 +48,9 @@ func (l *Log) ReplayInto(buffer func(size int) []byte, fn func(Record) error) (S
 	if l.sealed, err = l.lastSealed(ids); err != nil {
 		return stats, err
 	}
+	if ids, err = l.dropUnused(ids); err != nil {
+		return stats, err
+	}
 	if ids, err = l.dropReleased(ids); err != nil {
 		return stats, err
 	}
@@ -93,18 +96,6 @@ func (l *Log) First() (seq uint64, found bool, err error) {
 	return seq, true, err
 }
 
-// Newest returns the path of the newest segment that has a header, and the time at which it was begun. It returns "" if it finds none.
-func (l *Log) Newest() (name string, begun time.Time) {
-	ids, _ := l.segments() // a replay reports what cannot be read
-	for _, id := range slices.Backward(ids) {
-		b, _ := l.begin(id)
-		if _, ok := parseSegmentHeader(b, id); ok {
-			return path.Join(l.dir, segmentName(id)), time.UnixMicro(int64(binary.LittleEndian.Uint64(b[32:])))
-		}
-	}
-	return "", begun
-}
-
 // CheckBeginning returns an error if records are missing before the oldest segment. ReplayInto would return the same error, but
 // CheckBeginning changes nothing.
 func (l *Log) CheckBeginning() error {
@@ -128,9 +119,22 @@ func (l *Log) Forgo(seq uint64) {
 	l.opts.Released, l.opts.MinSequence = seq, max(l.opts.MinSequence, seq)
 }
 
-// NumberFrom sets the starting point for segment ids in a log that has no files. New segments get ids above the given one. Call it before
-// ReplayInto.
-func (l *Log) NumberFrom(id uint64) { l.segment = id }
+// NumberFrom makes a log that has no files count its segments from a time, in seconds. Call it before ReplayInto.
+func (l *Log) NumberFrom(now time.Time) { l.segment = uint64(now.Unix()) << nameBits }
+
+// dropUnused deletes the empty files before the newest sealed segment, and returns the ids of the others. Such a file was prepared and never
+// used, and has come back with a copy of the log. If it once had records, the next segment shows the gap.
+func (l *Log) dropUnused(ids []uint64) (kept []uint64, err error) {
+	for _, id := range ids {
+		name := path.Join(l.dir, segmentName(id))
+		if info, err := l.fs.Stat(name); err != nil || info.Size > 0 || id >= l.sealed {
+			kept = append(kept, id)
+		} else if err := l.fs.Remove(name); err != nil {
+			return nil, err
+		}
+	}
+	return kept, nil
+}
 
 // dropReleased deletes the segments whose records are all released, and returns the ids of the other segments. A released segment can
 // reappear after a crash.
@@ -290,7 +294,8 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 			safe = pos
 		}
 	}
-	if pos < len(b) && r.synced(b, id, pos) {
+	// The copy of a segment may still have the zeros that a later start has cut off. If they were records, the next segment shows the gap.
+	if pos < len(b) && significant(b[pos:]) > 0 && r.synced(b, id, pos) {
 		return true, r.damaged(name, pos)
 	}
 	// After a failed sync, Linux keeps the pages in its cache and calls them clean. No later sync writes them, unless they are written

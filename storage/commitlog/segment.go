@@ -4,7 +4,8 @@
 // # Segment
 //
 // The files are named commitlog-<id, 16 hex digits>.log, with ascending ids, and are at most SegmentSize long, unless
-// they hold a single record of AppendLarge. Integers are little-endian.
+// they hold a single record of AppendLarge. In a log with a name (see Log.SetName), the first 8 digits count the segments, and the last 8
+// name the start of the node that has written the segment. Integers are little-endian.
 //
 //	header, 48 bytes: magic "HELENUSL" | uint32 format.Version | uint32 log | uint64 id | uint64 sequence number of the first record |
 //	  int64 creation, Unix microseconds | uint32 crc32c of the 40 bytes before | uint32 seal, or 0
@@ -149,10 +150,14 @@ func (r *record) size() int { return align(recordHeader + len(r.body)) }
 
 // parse returns the record at offset pos of a segment; ok is false if there is no valid one.
 func (s *summer) parse(segment []byte, id uint64, pos int) (r record, ok bool) {
-	if len(segment)-pos < recordHeader {
+	return s.parseFirst(segment[min(pos, len(segment)):], id, pos)
+}
+
+// parseFirst is parse for the bytes of a segment from the offset pos on.
+func (s *summer) parseFirst(h []byte, id uint64, pos int) (r record, ok bool) {
+	if len(h) < recordHeader {
 		return r, false
 	}
-	h := segment[pos:]
 	length, sum := binary.LittleEndian.Uint32(h), binary.LittleEndian.Uint32(h[4:])
 	if uint64(length) > uint64(len(h)-recordHeader) || binary.LittleEndian.Uint32(h[20:]) != 0 {
 		return r, false

@@ -7,8 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/helenusdb/helenus/storage/manifest"
-	"github.com/helenusdb/helenus/storage/offline"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -41,21 +39,11 @@ func Linkers(log string) []string {
 	return slices.DeleteFunc(links, func(data string) bool { return linkedLog(data) == "" })
 }
 
-// wroteLinkedLog reports whether the linked log is that of the data folder's last run.
-func (p *pair) wroteLinkedLog() bool {
-	if filled, _ := hasSegments(p.FS, p.linked); !filled || !loadMark(p.FS, p.linked).missing() {
-		return false
+// unmarkedHome returns the data folder that has last used a log without a mark, or "". The images link only a folder with the name "data",
+// so any other one that has the link was renamed or is a copy.
+func unmarkedHome(fsys vfs.FS, log string) string {
+	if data := path.Join(path.Dir(log), "data"); path.Base(log) == Name && linkedLog(data) != "" {
+		return data
 	}
-	// The images link only a folder with the name "data", so any other one was renamed or is a copy. A copy keeps the times of files or not.
-	ran := func(data string) vfs.Info {
-		info, _ := p.FS.Stat(path.Join(data, manifest.RunName)) // without the file, the time is zero
-		return info
-	}
-	for _, other := range Linkers(p.linked) {
-		later := wasKilled(p.FS, other) && ran(other).ModTime.After(ran(p.Data).ModTime)
-		if !vfs.Same(p.FS, other, p.Data) && (later || path.Base(other) == "data") {
-			return false
-		}
-	}
-	return wasKilled(p.FS, p.Data) && !p.outlivesCopy(p.linked) || !offline.OutrunsManifest(p.FS, p.Data, p.linked)
+	return Home(fsys, log)
 }

@@ -44,20 +44,36 @@ func (d disk) folders(data, log string) Folders {
 	return f
 }
 
+// claim takes the steps of a start, and returns its name.
+func (d disk) claim(data, log string) (start string, err error) {
+	hold, err := d.folders(data, log).Take(slog.New(slog.DiscardHandler))
+	if err != nil {
+		return "", err
+	}
+	start, err = hold.Claim()
+	return start, errors.Join(err, hold.Close())
+}
+
 func (d disk) take(data, log string) error {
-	_, err := d.folders(data, log).Take(slog.New(slog.DiscardHandler))
+	_, err := d.claim(data, log)
 	return err
 }
 
-// run leaves the files of a node that has written one more segment, and was then killed or stopped.
-func (d disk) run(data, log string, killed bool) {
+// contentOf returns what stands for the records of a segment.
+func contentOf(name string) string { return strings.Repeat(name, 3) }
+
+// run is a run of a version whose segments have no names.
+func (d disk) run(data, log string, killed bool) { d.runAs("00000000", data, log, killed) }
+
+// runAs leaves the files of a node that has written one more segment, and was then killed or stopped.
+func (d disk) runAs(start, data, log string, killed bool) {
 	d.Helper()
 	d.must(errors.Join(d.fs.MkdirAll(d.path(data)), d.fs.MkdirAll(d.path(log))))
-	segment := fmt.Sprintf("%s/commitlog-%016x.log", log, len(d.segments(log))+1)
+	segment := fmt.Sprintf("%s/commitlog-%08x%s.log", log, len(d.segments(log))+1, start)
 	runs := manifest.RunJournal{FS: d.fs, Dir: d.path(data)}
 	defer runs.Close()
 	d.must(errors.Join(runs.Begin(manifest.Run{}), vfs.WriteFile(d.fs, d.path(data+"/"+manifest.Name), nil),
-		vfs.WriteFile(d.fs, d.path(segment), []byte(path.Base(segment))), d.fs.SyncDir(d.path(log)), d.fs.SyncDir(d.path(data))))
+		vfs.WriteFile(d.fs, d.path(segment), []byte(contentOf(path.Base(segment)))), d.fs.SyncDir(d.path(log)), d.fs.SyncDir(d.path(data))))
 	if !killed {
 		d.must(runs.NoteFlushed())
 	}
@@ -66,8 +82,24 @@ func (d disk) run(data, log string, killed bool) {
 // start is a run of the present version.
 func (d disk) start(data, log string, killed bool) {
 	d.Helper()
-	d.must(errors.Join(d.fs.MkdirAll(d.path(data)), d.take(data, log)))
-	d.run(data, log, killed)
+	d.must(d.fs.MkdirAll(d.path(data)))
+	start, err := d.claim(data, log)
+	d.must(err)
+	d.runAs(start, data, log, killed)
+}
+
+// marked is a run of version 0.5.0, which is killed.
+func (d disk) marked(data, log, start string) {
+	d.run(data, log, true)
+	d.must(errors.Join(smallfile.LogPlace.SaveJSON(d.fs, d.path(data), place{Dir: d.path(log), Relative: "../" + log, Starts: []string{start}}),
+		smallfile.LogMark.SaveJSON(d.fs, d.path(log), mark{start, d.path(data)})))
+}
+
+// release leaves only the headers of a log's segments.
+func (d disk) release(log string) {
+	for _, name := range d.segments(log) {
+		d.must(vfs.WriteFile(d.fs, d.path(log+"/"+name), []byte("a header")))
+	}
 }
 
 // segments returns the segments in a folder that have their content.
@@ -75,7 +107,7 @@ func (d disk) segments(dir string) []string {
 	names, _ := d.fs.List(d.path(dir))
 	return slices.DeleteFunc(names, func(name string) bool {
 		text, _ := vfs.ReadFile(d.fs, d.path(dir+"/"+name), 100)
-		return !commitlog.IsSegment(name) || string(text) != name
+		return !commitlog.IsSegment(name) || string(text) != contentOf(name)
 	})
 }
 
@@ -134,26 +166,55 @@ func TestStarts(t *testing.T) {
 		}, "log", "", 1},
 		{"a copy has its log", func(d disk) { d.start("first", "first/"+Name, true); d.copy("first", "data") }, inside, "", 1},
 		{"an emptied log", func(d disk) { d.start("data", "log", true); d.empty("log") }, "log", "", 0},
-		{"a removed log in the data folder", func(d disk) { d.start("data", inside, true); d.remove(inside) }, inside, "", 0},
+		{"a removed log in the data folder", func(d disk) { d.start("data", inside, true); d.remove(inside) }, inside, "cannot find", 0},
 		{"a missing log", func(d disk) { d.start("data", "log", true); d.remove("log") }, "log", "cannot find", 0},
 		{"a log's folder is made again", func(d disk) {
-			if inode(d.root) == 0 {
-				d.Skip("this system has no inodes")
-			}
 			d.start("data", "log", true)
 			d.remove("log")
 			d.must(d.fs.MkdirAll(d.path("log")))
-		}, "log", "", 0},
+		}, "log", "cannot find", 0},
+		{"the emptied disk of another node", func(d disk) {
+			d.start("data", "log", true)
+			d.rename("log", "away")
+			d.start("other", "log", false)
+			d.empty("log")
+		}, "log", "cannot find", 0},
+		{"a volume has hidden the log for a while", func(d disk) {
+			d.start("data", inside, false)
+			d.release(inside)
+			d.rename(inside, "hidden")
+			d.start("data", inside, false)
+			d.remove(inside)
+			d.rename("hidden", inside)
+		}, inside, "", 0},
+		{"a log that another container has locked", func(d disk) {
+			d.start("data", "log", true)
+			lock, err := d.fs.Lock(d.path("log/" + smallfile.LogLockName))
+			d.must(err)
+			d.Cleanup(func() { d.must(lock.Close()) })
+		}, "log", "in use by another process", 0},
+		{"a copy with a new setting", func(d disk) { d.start("first", "first/"+Name, true); d.copy("first", "data") }, "log", "", 1},
+		{"version 0.5.0", func(d disk) { d.marked("data", "log", "a") }, "log", "", 1},
+		{"version 0.5.0, and a new setting", func(d disk) { d.marked("data", "log", "a") }, inside, "", 1},
+		{"version 0.5.0, and two logs", func(d disk) { d.marked("data", "old", "a"); d.copy("old", "log") }, "log", "has not written", 0},
+		{"version 0.5.0, and a later log", func(d disk) {
+			d.marked("data", "log", "a")
+			d.rename("data", "saved")
+			d.marked("data", "log", "b")
+			d.remove("data")
+			d.rename("saved", "data")
+		}, "log", "cannot find", 0},
+		{"a linked log beside a copy", func(d disk) { d.link(); d.copy("data", "data.bak") }, inside, "", 2},
 		{"a log's disk is missing", func(d disk) {
 			d.start("data", "disk/log", true)
 			d.rename("disk", "away")
 			d.must(d.fs.MkdirAll(d.path("disk/log")))
 		}, "disk/log", "cannot find", 0},
 		{"a missing log of a stopped node", func(d disk) { d.start("data", "log", false); d.remove("log") }, "log", "", 0},
-		{"a log that is given up", func(d disk) { d.start("data", "log", true); d.remove("log"); d.touch("data/" + lostName) }, "log", "", 0},
+		{"a log that is given up", func(d disk) { d.start("data", "log", true); d.remove("log"); d.touch("data/" + smallfile.LostLogMark) }, "log", "", 0},
 		{"a log is given up only once", func(d disk) {
 			d.start("data", "log", true)
-			d.touch("data/" + lostName)
+			d.touch("data/" + smallfile.LostLogMark)
 			d.start("data", "log", true)
 			d.remove("log")
 		}, "log", "cannot find", 0},
@@ -170,11 +231,11 @@ func TestStarts(t *testing.T) {
 			d.start("data", "log", true)
 			d.remove("log")
 			d.rename("saved", "log")
-		}, "log", "has not written", 0},
+		}, "log", "cannot find", 0},
 		{"a copy beside the running node", func(d disk) { d.start("first", "log", true); d.copy("first", "data") }, "log", "is running or was killed", 0},
 		{"such a copy with its own log", func(d disk) { d.start("first", "log", true); d.copy("first", "data") }, inside, "cannot find", 0},
 		{"a copy on a new disk", func(d disk) { d.start("first", "log", false); d.copy("first", "data") }, "log", "", 1},
-		{"two logs", func(d disk) { d.start("data", "old", true); d.copy("old", "log") }, "log", "holds one too", 0},
+		{"two logs", func(d disk) { d.start("data", "old", true); d.copy("old", "log") }, "log", "", 1},
 		{"a copied log of a stopped node", func(d disk) { d.start("data", "old", false); d.copy("old", "log") }, "log", "", 1},
 		{"a damaged record", func(d disk) { d.start("data", "log", true); d.touch("data/" + smallfile.LogPlace.Name) }, "log", "", 1},
 		{"a damaged mark", func(d disk) { d.start("data", "log", true); d.touch("log/" + vfs.LogMarkName) }, "log", "", 1},

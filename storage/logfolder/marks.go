@@ -1,10 +1,8 @@
 package logfolder
 
 import (
-	"crypto/rand"
 	"errors"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -19,13 +17,10 @@ type place struct {
 	// Dir is the log's folder. Relative leads there from the data folder, for a volume that is mounted at another path later.
 	Dir      string `json:"dir"`
 	Relative string `json:"relative"`
-	// Within says that a copy of the data folder includes the log.
-	Within bool `json:"within"`
-	// Parent is the result of parentOf.
-	Parent uint64 `json:"parent,omitempty"`
-	// Starts has the name of the last start. Until the log's mark has that name too, it also has the name in the mark, which is "" if there
-	// is none.
+	// Starts has the name of the last start. While the log is moved or gets a new name, it also has the names by which the log was known.
 	Starts []string `json:"starts"`
+	// Names lists the starts whose segments are the data folder's own. It is nil in a record of version 0.5.0, whose segments have no names.
+	Names []string `json:"names"`
 }
 
 // mark is the content of smallfile.LogMark, in the log's folder.
@@ -70,70 +65,29 @@ func Home(fsys vfs.FS, dir string) string {
 func (pl place) has(start string) bool { return slices.Contains(pl.Starts, start) }
 
 // folders returns the paths at which the log of a data folder may be now.
-func (pl place) folders(data string) []string {
-	if pl.Within {
-		return []string{path.Join(data, pl.Relative)}
+func (pl place) folders(data string) []string { return []string{path.Join(data, pl.Relative), pl.Dir} }
+
+// placeOf returns the record by which the next start finds the data folder's segments among some contents.
+func (p *pair) placeOf(c *contents) place {
+	relative, _ := filepath.Rel(p.Data, c.dir) // Windows has no such path between two drives
+	next := place{Dir: c.dir, Relative: filepath.ToSlash(relative), Names: startsOf(c.own)}
+	if n := len(next.Names); n > 0 {
+		next.Starts = append(next.Starts, next.Names[n-1])
 	}
-	return []string{pl.Dir, path.Join(data, pl.Relative)}
+	if start := c.mark.value.Start; c.mark.found() && p.place.value.has(start) {
+		next.Starts = append(next.Starts, start)
+	}
+	return next
 }
 
-// names reports whether dir is one of the folders.
-func (pl place) names(fsys vfs.FS, data, dir string) bool {
-	return slices.ContainsFunc(pl.folders(data), func(known string) bool { return vfs.Same(fsys, known, dir) })
+func (p *pair) savePlace(next place) error {
+	err := smallfile.LogPlace.SaveJSON(p.FS, p.Data, next)
+	if err == nil {
+		p.place = record[place]{value: next}
+	}
+	return err
 }
 
-// isWithin reports whether a copy of the data folder includes dir, which need not exist.
-func (p *pair) isWithin(dir string) bool {
-	return vfs.Contains(p.FS, p.Data, dir) && (path.Clean(dir) == p.Data || !leadsAway(vfs.Native(dir)))
-}
-
-// parentOf returns the inode of the folder in which dir is an ordinary subfolder, or 0. If that stays the same, no volume is missing there.
-func parentOf(dir string) uint64 {
-	if leadsAway(vfs.Native(dir)) {
-		return 0
-	}
-	return inode(path.Dir(dir))
-}
-
-// leadsAway reports whether a name is a symbolic link or a mount point. Only the operating system has those.
-func leadsAway(name string) bool {
-	if _, err := os.Readlink(name); err == nil {
-		return true
-	}
-	resolved, err := filepath.EvalSymlinks(name)
-	if err != nil {
-		return false
-	}
-	// Two volumes of a container often share a device, so only this list tells them apart. Its fifth field is the mount point.
-	mounts, _ := os.ReadFile("/proc/self/mountinfo") // other systems have no containers
-	for line := range strings.Lines(string(mounts)) {
-		if fields := strings.Fields(line); len(fields) > 4 && strings.ReplaceAll(fields[4], `\040`, " ") == resolved {
-			return true
-		}
-	}
-	return false
-}
-
-// claim records in both folders that this start uses the log in dir. The records fit each other after each step.
-func (p *pair) claim(dir string) error {
-	relative, _ := filepath.Rel(p.Data, dir) // Windows has no such path between two drives
-	next := place{Dir: dir, Relative: filepath.ToSlash(relative), Within: p.isWithin(dir)}
-	if was := p.place.value; next.Within && was.Within && was.Relative == next.Relative && len(was.Starts) == 1 && p.isMarkedOwn(dir) {
-		return nil
-	}
-	if err := errors.Join(p.FS.MkdirAll(dir), p.FS.SyncDir(p.Data)); err != nil {
-		return err
-	}
-	start := rand.Text()
-	next.Parent = parentOf(dir)
-	next.Starts = []string{start, loadMark(p.FS, dir).value.Start}
-	if err := smallfile.LogPlace.SaveJSON(p.FS, p.Data, next); err != nil {
-		return err
-	}
-	if err := smallfile.LogMark.SaveJSON(p.FS, dir, mark{start, p.Data}); err != nil {
-		return err
-	}
-	next.Starts = next.Starts[:1]
-	p.place = record[place]{value: next}
-	return smallfile.LogPlace.SaveJSON(p.FS, p.Data, next)
+func (p *pair) saveMark(start string) error {
+	return smallfile.LogMark.SaveJSON(p.FS, p.Log, mark{Start: start, Home: p.Data})
 }

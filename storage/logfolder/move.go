@@ -4,70 +4,78 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// copyPrefix begins the name of the start in the mark of a folder to which a log is being moved. No data folder takes such a log for its own.
-const copyPrefix = "copy of "
-
 // IsLogFile reports whether a file of this name is a part of a commit log.
 func IsLogFile(name string) bool { return commitlog.IsSegment(name) || name == archive.JournalName }
 
-func hasSegments(fsys vfs.FS, dir string) (bool, error) {
-	names, err := fsys.List(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	return slices.ContainsFunc(names, commitlog.IsSegment), err
-}
-
-// isUnfinishedCopy reports whether a start of this data folder was interrupted while it moved the log.
-func (p *pair) isUnfinishedCopy() bool {
-	start, isCopy := strings.CutPrefix(loadMark(p.FS, p.Log).value.Start, copyPrefix)
-	return isCopy && p.place.value.has(start)
-}
-
 // move brings the node's log from another folder into p.Log. The old log stays whole until the data folder names the new one.
-func (p *pair) move(from string) error {
-	names, err := p.FS.List(from)
-	if err != nil {
+func (p *pair) move(from *contents, log *slog.Logger) error {
+	// The newest segment comes first. So a broken move leaves a gap, which a replay notices, and no log that seems to end early.
+	names := slices.Clone(from.own)
+	slices.Reverse(names)
+	if vfs.Exists(p.FS, path.Join(from.dir, archive.JournalName)) {
+		names = append(names, archive.JournalName)
+	}
+	if err := p.copyFiles(from.dir, p.Log, names); err != nil {
 		return err
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return !IsLogFile(name) })
-	if err := errors.Join(p.FS.MkdirAll(p.Log), p.FS.SyncDir(p.Data)); err != nil {
+	history := path.Join(from.dir, folder.UndoDir)
+	if err := p.copyHistory(history); err != nil {
 		return err
 	}
-	if err := smallfile.LogMark.SaveJSON(p.FS, p.Log, mark{copyPrefix + p.place.value.Starts[0], p.Data}); err != nil {
+	next := p.place.value
+	here := p.placeOf(&contents{dir: p.Log})
+	next.Dir, next.Relative = here.Dir, here.Relative
+	if err := vfs.InOrder(func() error { return p.saveMark(next.Starts[0]) }, func() error { return p.savePlace(next) }); err != nil {
 		return err
 	}
-	for _, name := range names {
-		if err := duplicate(p.Stored, path.Join(from, name), path.Join(p.Log, name)); err != nil {
-			return err
+	err := vfs.RemoveAll(p.FS, history)
+	for _, name := range slices.Concat(names, from.empty, []string{smallfile.LogMark.Name, smallfile.LogLockName}) {
+		if failed := p.FS.Remove(path.Join(from.dir, name)); !errors.Is(failed, fs.ErrNotExist) {
+			err = errors.Join(err, failed)
 		}
 	}
-	if err := p.FS.SyncDir(p.Log); err != nil {
-		return err
+	if err = errors.Join(err, p.FS.SyncDir(from.dir)); err != nil {
+		log.Warn("Files of the commit log remain in its former folder. Delete them", slog.String("folder", from.dir), slog.Any("reason", err))
 	}
-	if err := p.claim(p.Log); err != nil {
-		return err
-	}
-	for _, name := range append(names, smallfile.LogMark.Name) {
-		_ = p.FS.Remove(path.Join(from, name)) // no start takes what is left, because its mark is outdated
-	}
-	_ = p.FS.SyncDir(from) // likewise
 	return nil
 }
 
-// duplicate gives a file a second name, or copies it to another volume. It keeps a segment that an interrupted move has brought.
+// copyHistory copies the folder of an undo window, if it exists.
+func (p *pair) copyHistory(from string) error {
+	names, err := p.FS.List(from)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	to := path.Join(p.Log, folder.UndoDir)
+	if err := errors.Join(err, p.FS.MkdirAll(to), p.FS.SyncDir(p.Log)); err != nil {
+		return err
+	}
+	return p.copyFiles(from, to, names)
+}
+
+func (p *pair) copyFiles(from, to string, names []string) error {
+	for _, name := range names {
+		if err := duplicate(p.Stored, path.Join(from, name), path.Join(to, name)); err != nil {
+			return err
+		}
+	}
+	return p.FS.SyncDir(to)
+}
+
+// duplicate gives a file a second name, or copies it to another volume. It replaces a file of that name, which may be an older copy.
 func duplicate(fsys vfs.FS, from, to string) error {
-	if (commitlog.IsSegment(path.Base(to)) && vfs.Exists(fsys, to)) || fsys.Link(from, to) == nil {
+	if vfs.Same(fsys, from, to) || fsys.Link(from, to) == nil {
 		return nil
 	}
 	unfinished := path.Join(path.Dir(to), vfs.RewriteName)

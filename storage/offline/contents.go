@@ -69,7 +69,7 @@ func (c *Contents) ReadLog(dir string) (found bool, err error) {
 	return true, err
 }
 
-// OutrunsManifest reports whether the commit log in dir may have records that are later than all that the manifest of a data folder knows.
+// OutrunsManifest reports whether the commit log in dir may have writes that are later than all that the manifest of a data folder knows.
 func OutrunsManifest(fsys vfs.FS, root, dir string) bool {
 	m, err := manifest.Read(fsys, path.Join(root, manifest.Name))
 	if err != nil {
@@ -79,7 +79,8 @@ func OutrunsManifest(fsys vfs.FS, root, dir string) bool {
 	log := commitlog.Open(untouched{fsys}, dir, commitlog.Options{MinSequence: reached, Released: released})
 	later := false
 	_, err = log.ReplayInto(func(size int) []byte { return make([]byte, size) }, func(r commitlog.Record) error {
-		later = r.Sequence > reached
+		// The archiver closes a segment by a record without mutations, also after the last flush.
+		later = later || r.Sequence > reached && len(r.Body) > 1
 		return nil
 	})
 	return later || err != nil

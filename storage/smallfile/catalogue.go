@@ -1,6 +1,10 @@
 package smallfile
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
 
 // Encryption says how a node that has keys treats a file.
 type Encryption uint8
@@ -40,6 +44,7 @@ func declareOther(f File) string {
 // The marks. Each says something by its mere existence, and its owner describes what. InitMark may be created before all other files.
 var (
 	LockName         = declareOther(File{Name: "node.lock", Encryption: Never, Fresh: true})
+	LogLockName      = declareOther(File{Name: vfs.LogMarkName + ".lock", Encryption: Never})
 	InitMark         = declareOther(File{Name: "init.pending", Encryption: Never, Fresh: true, Replaced: true})
 	InitProgressMark = declareOther(File{Name: "init.progress", Encryption: Never, Replaced: true})
 	LostRowsMark     = declareOther(File{Name: "lost-rows.mark", Replaced: true})
@@ -48,7 +53,7 @@ var (
 	ReencryptMark    = declareOther(File{Name: "reencrypt.pending", Encryption: Unmanaged})
 	AwayMark         = declareOther(File{Name: "disk.away", Encryption: Unmanaged})
 	HandOverMark     = declareOther(File{Name: "decommission.done", Encryption: Unmanaged})
-	_                = declareOther(File{Name: "commitlog.lost", Encryption: Unmanaged})
+	LostLogMark      = declareOther(File{Name: "commitlog.lost", Encryption: Unmanaged})
 	_                = declareOther(File{Name: "founded-in-*.mark", Encryption: Unmanaged, Fresh: true})
 )
 

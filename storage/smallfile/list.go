@@ -73,15 +73,15 @@ var (
 		Name: "helenus.home", Limit: 64 << 10, seal: unsealed, policy: forget, Encryption: Never,
 		effect: "The node writes the file again.",
 	})
-	// LogPlace says where the commit log is, and names the start that has last written it.
+	// LogPlace says where the commit log is, and names the starts that have written it.
 	LogPlace = declare(File{
-		Name: "commitlog.place", Limit: 64 << 10, seal: alwaysSealed, policy: forget, Encryption: Never, Fresh: true,
+		Name: "commitlog.place", Limit: 16 << 20, seal: alwaysSealed, policy: forget, Encryption: Never, Fresh: true,
 		effect: "One start cannot check that the commit log is the node's own, or find it in another folder.",
 	})
 	// LogMark lies in the folder of the commit log, and names the same start as LogPlace.
 	LogMark = declare(File{
 		Name: vfs.LogMarkName, Limit: 64 << 10, seal: alwaysSealed, policy: forget, Encryption: Never,
-		effect: "One start cannot check that the commit log is the node's own, or find it in another folder.",
+		effect: "A killed node takes an emptied commit log for a missing one.",
 	})
 	// LastBackup has the time of the last complete backup, and the names of the keys of backups.
 	LastBackup = declare(File{

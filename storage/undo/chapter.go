@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -80,7 +81,9 @@ type chapter struct {
 	unsaved []mark
 	// logged is the size of the segments that were kept while the chapter was open, and "size" that of its file, in bytes.
 	logged, size int64
-	dropped      bool
+	// opening is the size of the first record, which has the definitions of all tables.
+	opening int64
+	dropped bool
 }
 
 // sstableOf identifies an SSTable by its table.
@@ -201,6 +204,7 @@ func (k *Keeper) saveChapter(c *chapter) error {
 	k.mu.Lock()
 	if err == nil {
 		c.unsaved, c.saved, c.size = slices.Clone(c.unsaved[len(r.Marks):]), r.Until, c.size+int64(len(body))
+		c.opening = cmp.Or(c.opening, c.size)
 	}
 	dropped := c.dropped
 	k.mu.Unlock()

@@ -1,7 +1,9 @@
 package undo
 
 import (
+	"cmp"
 	"errors"
+	"math"
 	"slices"
 	"time"
 
@@ -39,7 +41,7 @@ func (k *Keeper) Yielding() (data, log int64) {
 // NoteSpace tells the Keeper of a measurement of a volume, so that the history gives way sooner than at the next mark. It does not block.
 // The Keeper may be nil.
 func (k *Keeper) NoteSpace(free, total int64) {
-	if k != nil && free < total/freePart && k.tableBytes.Load()+k.logBytes.Load() > 0 {
+	if k != nil && (free < total/freePart || k.belowLimit() < 0) && k.tableBytes.Load()+k.logBytes.Load() > 0 {
 		wake.Up(k.trimDue)
 	}
 }
@@ -55,7 +57,15 @@ func (k *Keeper) room() (bytes int64, known bool) {
 	k.oneVolume.Store(dataTotal == logTotal) // a volume of the same size is taken for the same volume
 	above := func(free, total, kept int64) int64 { return max(free-total/freePart, (free-leastFree-kept)/2) }
 	onData, onLog := k.Yielding()
-	return min(above(dataFree, dataTotal, onData), above(logFree, logTotal, onLog)), true
+	now := k.opts.Now()
+	dataFree += k.lateOnData.update(now, dataFree, dataTotal, onData)
+	logFree += k.lateOnLog.update(now, logFree, logTotal, onLog)
+	return min(above(dataFree, dataTotal, onData), above(logFree, logTotal, onLog), k.belowLimit()), true
+}
+
+// belowLimit returns by how many bytes the kept files are smaller than Options.MaxBytes.
+func (k *Keeper) belowLimit() int64 {
+	return cmp.Or(k.opts.MaxBytes, math.MaxInt64) - k.tableBytes.Load() - k.logBytes.Load()
 }
 
 // Trim deletes the history that is older than the window, or whose room the data need. It also ends the open chapter when that is due.
@@ -74,7 +84,7 @@ func (k *Keeper) Trim() error {
 	if c := k.open; c != nil {
 		long := c.until-c.from >= min(k.opts.Window/chapterPart, longestChapter).Microseconds()
 		large := known && c.logged > (room+k.logBytes.Load())/chapterPart
-		if long || large || c.size > largestChapter {
+		if long || large || c.size-c.opening > max(largestChapter, c.opening) {
 			k.open = nil
 		}
 	}
@@ -83,7 +93,7 @@ func (k *Keeper) Trim() error {
 
 // expired returns how many of the oldest chapters lie before the window. That includes those which a wrong clock has dated too late.
 func (k *Keeper) expired() int {
-	limit := k.host.Trusted().Add(-k.opts.Window - Slack).UnixMicro()
+	limit := k.opts.Expiry().Add(-k.opts.Window - Slack).UnixMicro()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for i, c := range slices.Backward(k.chapters) {

@@ -41,6 +41,10 @@ const (
 type Options struct {
 	// Window is how long the history is kept. 0 keeps none.
 	Window time.Duration
+	// MaxBytes, unless 0, limits the kept files. Free space says nothing about a volume whose files count as the node's memory.
+	MaxBytes int64
+	// Expiry is the clock by which history expires. It must not jump ahead. The engine fills it in if it is nil.
+	Expiry func() time.Time
 	// Now is the clock of the marks; nil means the system clock.
 	Now func() time.Time
 	// Shares, unless nil, says which rows the node serves. Its keys are keyspaces, and "keyspace.table" for a table that differs from its
@@ -64,8 +68,6 @@ type Host struct {
 	Log         *commitlog.Log
 	LogDir      string
 	Partitioner token.Partitioner
-	// Trusted is the clock by which history expires. It must not jump ahead.
-	Trusted func() time.Time
 	// Spare returns how many bytes a copy may write without making the node refuse writes.
 	Spare func() (int64, error)
 	// CopyMemory is the size, in bytes, at which a copy writes the rows that it has replayed to an SSTable.
@@ -90,6 +92,8 @@ type Keeper struct {
 	trimming longlock.Disk // held by Trim
 	trimDue  chan struct{} // capacity 1: asks for a call of Trim
 	copying  chan struct{} // a semaphore of capacity 1 that Copy holds
+	// lateOnData and lateOnLog belong to Trim.
+	lateOnData, lateOnLog lateSpace
 
 	mu sync.Mutex // guards the rest, and the chapters' fields; never held while waiting for the disk
 	// chapters holds the chapters, oldest first. open is the last of them, or nil if the next mark begins a new one.

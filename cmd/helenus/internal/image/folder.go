@@ -67,6 +67,13 @@ func (v *Variables) chooseData() {
 	}
 }
 
+// LeaveFolder is called when the node has closed its data folder.
+func (k Kind) LeaveFolder(cfg *config.Config, o *instance.Options) {
+	if !o.Memory && k != "" {
+		volume.UnlinkLog(path.Clean(vfs.Slashed(cfg.DataDir)))
+	}
+}
+
 // PrepareFolder makes the data folder ready for the start of a node, and adds to o what the folder needs. The caller calls the result once
 // the node has opened the folder.
 func (k Kind) PrepareFolder(cfg *config.Config, o *instance.Options, log *slog.Logger) (opened func(), err error) {

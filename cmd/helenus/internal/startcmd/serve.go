@@ -94,6 +94,7 @@ func Serve(ctx context.Context, cfg *config.Config, f *Flags, log *slog.Logger) 
 		if err := r.Close(); err != nil {
 			log.Error("Closing the node", slog.String("error", err.Error()))
 		}
+		f.image.LeaveFolder(cfg, &f.Options)
 	}()
 	opened()
 	f.image.RememberAddresses(cfg)
@@ -120,10 +121,11 @@ func Serve(ctx context.Context, cfg *config.Config, f *Flags, log *slog.Logger) 
 	if f.image != "" {
 		hasAddress := image.WatchAddress(cfg)
 		ready := func() error {
-			if err := r.Node.Reporter.Ready(); err != nil || !r.Node.HasPeers() {
+			// A lost address also makes the node sick, but only this message has the remedy.
+			if err := hasAddress(); err != nil && r.Node.HasPeers() {
 				return err
 			}
-			return hasAddress()
+			return r.Node.Reporter.Ready()
 		}
 		if probes, err := probe.Answer(ready); err != nil {
 			log.Warn("The image's health check cannot ask this node", slog.String("error", err.Error()))

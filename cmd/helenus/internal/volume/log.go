@@ -41,14 +41,17 @@ func IsLink(name, dir string) bool {
 }
 
 // ChosenLog returns Cassandra's place for the commit log of a data folder, if the user has mounted or linked a disk there that the node can
-// use. Otherwise it returns "".
+// use, or has used before. Otherwise it returns "".
 func ChosenLog(dir string) string {
 	log := beside(dir, logName)
 	_, noLink := os.Readlink(log)
-	if !slices.Contains(usual, dir) || !readMounts()[log] && (noLink != nil || linksInside(log)) || !mayWrite(log) {
+	if !slices.Contains(usual, dir) || !readMounts()[log] && (noLink != nil || linksInside(log)) {
 		return ""
 	}
-	if isVacant(log) || vfs.Exists(vfs.OS{}, smallfile.LogMark.Path(log)) || slices.Contains(logfolder.Linkers(log), dir) {
+	if logfolder.WasIn(vfs.OS{}, dir, log) || slices.Contains(logfolder.Linkers(log), dir) {
+		return log
+	}
+	if mayWrite(log) && (isVacant(log) || vfs.Exists(vfs.OS{}, smallfile.LogMark.Path(log))) {
 		return log
 	}
 	return ""
@@ -105,6 +108,15 @@ func (s Start) linkLog() {
 	}
 	if linksInside(link) {
 		_ = os.Link(path.Join(s.Dir, node.LockName), witness) // without it, a log whose link was removed is replayed
+	}
+}
+
+// UnlinkLog is called when the node in dir has closed. After a clean stop, it leaves an empty folder in the place of the link to the log. The
+// link would lead nowhere once the data folder is emptied, and "mkdir -p" would then fail.
+func UnlinkLog(dir string) {
+	link := beside(dir, logName)
+	if slices.Contains(usual, dir) && linksInside(link) && hasStoppedCleanly(dir) && os.Remove(link) == nil {
+		_ = errors.Join(os.Mkdir(link, 0o755), os.Remove(beside(dir, WitnessName))) // the next start needs none of this
 	}
 }
 
