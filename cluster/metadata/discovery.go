@@ -64,6 +64,8 @@ type discovery struct {
 	Nodes   []NodeRecord `json:"nodes,omitempty"`
 	Joiners []joiner     `json:"joiners,omitempty"`
 	HasData bool         `json:"has_data,omitempty"`
+	// Unused says that the node will give its cluster up for the caller's, if that is another one. Version 0.5.0 never sets it.
+	Unused bool `json:"unused,omitempty"`
 	// Complete says that the node reaches all other members. Only a request without a card gets it, and earlier versions never set it.
 	Complete bool `json:"complete,omitempty"`
 	// NamedSeeds comes together with Complete, and holds the result of Options.NamedSeeds. It is nil if that is unknown.
@@ -128,6 +130,7 @@ func (m *Machine) describe(members uint64) *discovery {
 	}
 	s := m.View()
 	d.Cluster, d.Epoch, d.Generation, d.Card = &s.Cluster, s.Epoch, s.Generation, m.card()
+	d.Unused = m.isUnused()
 	if members == d.Card.Members {
 		return d
 	}

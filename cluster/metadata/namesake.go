@@ -102,7 +102,7 @@ func (n *namesakes) ask(at netip.AddrPort) {
 		}
 		known := w.foreign
 		w.foreign = d != nil && d.Cluster != nil && d.Cluster.Name == m.state.Cluster.Name
-		if w.foreign && calls && m.mustYield(d) {
+		if w.foreign && m.mustYield(d, calls) {
 			m.yield(at)
 			return
 		}

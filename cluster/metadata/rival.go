@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,22 +14,33 @@ import (
 // A member that has lost its folder founds a new cluster if it is a seed and all other members are down. Its real cluster is then called
 // its rival. This file stops such a node when the rival calls, provided that the node has no rows to serve.
 
-// mustYield reports whether this node must stop in favour of the cluster of a caller, whose answer is d.
-func (m *Machine) mustYield(d *discovery) bool {
+// mustYield reports whether this node must stop in favour of another cluster, whose answer is d. That comes from a caller or from a seed.
+func (m *Machine) mustYield(d *discovery, calls bool) bool {
+	switch {
+	case m.isUnused(): // of two such nodes, exactly one yields
+		return !d.Unused || bytes.Compare(m.state.Cluster.ID[:], d.Cluster.ID[:]) > 0
+	case d.Unused || !calls:
+		return false
+	}
 	return (m.founded || m.hadRival) && m.alone && m.belongsTo(d) && (m.opts.HasRows == nil || !m.opts.HasRows(m.state.Schema))
+}
+
+// isUnused reports whether this node has other seeds, has always been alone, and has never changed the schema.
+func (m *Machine) isUnused() bool {
+	return m.alone && m.hasOtherSeeds() && m.state.Schema.Epoch == m.opts.Base.Epoch
 }
 
 // yield stops the node. It marks the folder, so that an automatic restart does not serve the empty cluster again.
 func (m *Machine) yield(rival netip.AddrPort) {
 	m.life.Rival, m.life.NoRows = rival, true
 	err := errors.Join(m.rivalled(), m.life.save())
-	if m.founded && m.hasOtherSeeds() && m.state.Schema.Epoch == m.opts.Base.Epoch {
+	if m.isUnused() {
 		err = UnusedError{err}
 	}
 	m.halt(err)
 }
 
-// UnusedError is the error of a node that stops in favour of a rival, if it has other seeds, and has founded its cluster in this run and
+// UnusedError is the error of a node that stops in favour of a rival, if it has other seeds, has always been alone, and has
 // never changed the schema. With an empty folder, such a node would join the rival.
 type UnusedError struct{ error }
 

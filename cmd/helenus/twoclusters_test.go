@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -50,6 +51,41 @@ func TestSecondClusterJoinsTheFirst(t *testing.T) {
 			}
 			if c.joins {
 				until(t, "UN  "+lone, "nodetool", "-h", other, "-p", admin, "status")
+			}
+		})
+	}
+}
+
+// TestRestartedSecondClusterJoins restarts an unused founder with a seed that has founded a cluster too. One of them must join the other.
+func TestRestartedSecondClusterJoins(t *testing.T) {
+	harness.Tier2(t)
+	spareport.NeedAddresses(t)
+	for name, statement := range map[string]string{
+		"both are unused":  "SHOW HOST",
+		"one has a schema": "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			const first, second = "127.0.0.10", "127.0.0.11"
+			dir, peer, admin, native := t.TempDir(), spareport.Number(t), spareport.Number(t), spareport.Number(t)
+			node := func(at, seeds string) *exec.Cmd {
+				cmd := command(t, "start", "--data-dir", filepath.Join(dir, at), "--seeds", seeds, "--internode-address", at, "--internode-port", peer,
+					"--listen-address", at, "--port", native, "--admin-address", at, "--admin-port", admin)
+				start(t, cmd)
+				t.Cleanup(func() { _ = cmd.Process.Kill() }) // it may have ended
+				return cmd
+			}
+			lone := node(second, second)
+			must(t, lone.Process.Kill())
+			_ = lone.Wait() // it was killed
+			node(first, first+","+second)
+			succeed(t, "cqlsh", first, native, "--request-timeout", "60", "-e", statement)
+			node(second, first+","+second)
+			for _, pair := range [][2]string{{first, second}, {second, first}} {
+				until(t, "UN  "+pair[0], "nodetool", "-h", pair[1], "-p", admin, "status")
+			}
+			if strings.HasPrefix(statement, "CREATE") {
+				succeed(t, "cqlsh", second, native, "-e", "USE k")
 			}
 		})
 	}
