@@ -1,10 +1,12 @@
 package access
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
@@ -138,7 +140,27 @@ func (m *Manager) ResetPassword(ctx context.Context, name, hash string) error {
 		return cql.Invalidf("%s is not permitted to log in, so a password would not help", name)
 	}
 	defer m.Forget()
-	_, err = m.own.ask(ctx, "UPDATE system_auth.roles SET salted_hash = ? WHERE role = ?", []byte(hash), []byte(name))
+	return m.overwriteHash(ctx, []byte(name), []byte(hash))
+}
+
+// overwriteHash sets the hash of a role, also if the stored one has a timestamp from the future.
+func (m *Manager) overwriteHash(ctx context.Context, role, hash []byte) error {
+	const read = "SELECT salted_hash, writetime(salted_hash) FROM system_auth.roles WHERE role = ?"
+	rows, err := m.own.ask(ctx, read, role)
+	if err != nil {
+		return err
+	}
+	at := m.own.w.Timestamp(time.Now().UnixMicro())
+	if len(rows) > 0 && len(rows[0][1]) > 0 {
+		at = max(at, types.Int64(rows[0][1])+1)
+	}
+	const write = "UPDATE system_auth.roles USING TIMESTAMP ? SET salted_hash = ? WHERE role = ?"
+	if _, err := m.own.ask(ctx, write, types.AppendInt64(nil, at), hash, role); err != nil {
+		return err
+	}
+	if rows, err = m.own.ask(ctx, read, role); err == nil && (len(rows) == 0 || !bytes.Equal(rows[0][0], hash)) {
+		return cql.Invalidf("The new password of %s has no effect, because a change with a later timestamp hides it. Check the clocks", role)
+	}
 	return err
 }
 

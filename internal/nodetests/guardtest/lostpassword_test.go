@@ -1,6 +1,7 @@
 package guardtest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +26,10 @@ func TestResetPassword(t *testing.T) {
 				t.Errorf("%q ends with %d: %s", args, code, out)
 			}
 		}
-		b.must("cassandra:lost", ping)
+		// A clock that was ahead has written the lost password.
+		lost := b.must("cassandra:lost", "SELECT salted_hash FROM system_auth.roles WHERE role = 'cassandra'")[0][0]
+		b.must("cassandra:lost", fmt.Sprintf("UPDATE system_auth.roles USING TIMESTAMP %d SET salted_hash = '%s' WHERE role = 'cassandra'",
+			time.Now().Add(time.Hour).UnixMicro(), lost))
 
 		b.tool("resetpassword", "cassandra", string(hash))
 		time.Sleep(5 * time.Second) // the caches expire
