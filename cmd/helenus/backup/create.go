@@ -161,6 +161,7 @@ func plan(ctx context.Context, c *Cluster, o *Options) (*Manifest, error) {
 		Partitioner: l.Partitioner, Epoch: l.Epoch, Schema: l.Schema, Spans: map[schema.UUID]map[string][]operations.Span{},
 		Inventory: map[schema.UUID][]operations.TableContent{}, Feeds: l.Feeds, SkippedNodes: !c.hasAll(),
 		LateExpiry: slices.ContainsFunc(c.nodes, func(n *node) bool { return n.LateExpiry }), Logins: c.logins(),
+		RefusesDefaultLogin: c.refusesDefaultLogin(ctx),
 	}
 	all := slices.DeleteFunc(slices.Sorted(maps.Keys(l.Spans)), func(name string) bool { return schema.IsSystem(name) && name != authKeyspace })
 	var err error

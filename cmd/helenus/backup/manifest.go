@@ -85,6 +85,8 @@ type Manifest struct {
 	// Logins holds the settings of operations.Layout.Logins that all nodes had. It is nil if a node or the tool was of version 0.5.0 or
 	// earlier.
 	Logins map[string]string `json:"logins,omitzero"`
+	// RefusesDefaultLogin says that the cluster had logins, and that the default password did not work there.
+	RefusesDefaultLogin bool `json:"refuses_default_login,omitempty"`
 	// Feeds lists the cluster's change feeds. It has neither their notices nor their progress.
 	Feeds []operations.SavedFeed `json:"feeds,omitempty"`
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -55,6 +56,9 @@ func (r *restorer) checkProtections(ctx context.Context, whole *Manifest) error 
 	if now == nil || r.Insecure {
 		return nil
 	}
+	if whole.Logins == nil && !slices.Contains(whole.Keyspaces, authKeyspace) && r.cluster.isOpen() && whole.ClusterID != r.cluster.layout().ClusterID {
+		r.Report.printf("Warning: this cluster has no logins, and the backup of an older version does not tell whether its cluster had them")
+	}
 	var lacking []string
 	for _, setting := range []string{authenticator, authorizer, networkAuthorizer, cidrAuthorizer} {
 		if now[setting] != "" {
@@ -98,7 +102,7 @@ func (r *restorer) checkDefaultLogin(ctx context.Context, whole *Manifest) error
 	if !r.cluster.hasLogins() {
 		return nil
 	}
-	works, err := r.defaultLoginWorks(ctx)
+	works, err := r.cluster.defaultLoginWorks(ctx)
 	if err != nil || !works {
 		return err
 	}
@@ -107,8 +111,11 @@ func (r *restorer) checkDefaultLogin(ctx context.Context, whole *Manifest) error
 		return err
 	}
 	roles, err := r.savedRoles(ctx, whole)
-	if err != nil || !roles.exist || roles.defaultLogin {
+	if err != nil {
 		return err
+	}
+	if roles.defaultLogin || !roles.exist && !whole.RefusesDefaultLogin {
+		return nil
 	}
 	if roles.defaultRole && r.bringsRoles() { // the restored role replaces the cluster's
 		return nil
@@ -121,7 +128,7 @@ func (r *restorer) bringsDefaultLogin(ctx context.Context) (bool, error) {
 	if r.Insecure || !r.cluster.hasLogins() {
 		return false, nil
 	}
-	works, err := r.defaultLoginWorks(ctx)
+	works, err := r.cluster.defaultLoginWorks(ctx)
 	if err != nil || works {
 		return false, err
 	}
@@ -133,10 +140,19 @@ func (r *restorer) bringsDefaultLogin(ctx context.Context) (bool, error) {
 }
 
 // defaultLoginWorks reports whether the role cassandra can log in to the cluster with the default password.
-func (r *restorer) defaultLoginWorks(ctx context.Context) (bool, error) {
+func (c *Cluster) defaultLoginWorks(ctx context.Context) (bool, error) {
 	var created admin.CreatedRoles
-	if err := r.cluster.nodes[0].Call(ctx, admin.CreatedRoleVerb.Name, admin.Nothing{}, &created); err != nil {
+	if err := c.nodes[0].Call(ctx, admin.CreatedRoleVerb.Name, admin.Nothing{}, &created); err != nil {
 		return false, fmt.Errorf("the cluster's roles: %w", err)
 	}
 	return created.DefaultLogin, nil
+}
+
+// refusesDefaultLogin reports whether the cluster has logins, and is not known to accept the default password.
+func (c *Cluster) refusesDefaultLogin(ctx context.Context) bool {
+	if !c.hasLogins() {
+		return false
+	}
+	works, _ := c.defaultLoginWorks(ctx) // a backup must not need the replicas of the roles
+	return !works
 }

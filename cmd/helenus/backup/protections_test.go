@@ -98,6 +98,27 @@ func TestRestoreNeedsTheProtectionsOfTheBackup(t *testing.T) {
 	}
 }
 
+func TestBackupWithoutRolesKnowsTheDefaultPassword(t *testing.T) {
+	harness.Tier2(t)
+	for _, rotated := range []bool{false, true} {
+		harness.Bubble(t, func(t *testing.T) {
+			r := startRig(t, 1, withLogins)
+			r.Run(r.conn, keyspace("z", 1), "CREATE TABLE z.t (p int PRIMARY KEY)")
+			if rotated {
+				r.Run(r.conn, "ALTER ROLE cassandra WITH "+password(t, "rotated"))
+			}
+			store := r.newStore()
+			m := r.backUp(store, "night", "z")
+			r.must(r.Close())
+			if r = startRig(t, 1, withLogins); rotated {
+				r.refuses(r.restore(store, m, RestoreOptions{}), "default password")
+			} else {
+				r.must(r.restore(store, m, RestoreOptions{}))
+			}
+		})
+	}
+}
+
 // TestRestoreBringsNoDefaultPassword restores a backup whose role cassandra has the default password into clusters that refuse it.
 func TestRestoreBringsNoDefaultPassword(t *testing.T) {
 	harness.Tier2(t)
