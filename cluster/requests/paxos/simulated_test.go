@@ -152,3 +152,27 @@ func firstNode(t *testing.T, seed uint64) (got simring.Tally) {
 	}
 	return got
 }
+
+// TestRoundAfterLoneDecision lets a node whose clock is behind change what a single node has decided. Its ballot must pass that decision,
+// which would otherwise count as a write from the future.
+func TestRoundAfterLoneDecision(t *testing.T) {
+	r := simring.New(t, 1, 3, 1)
+	defer r.Close()
+	first, key := r.Nodes[0], 0
+	for r.Placement.Replicas(token.Murmur3{}.Token(simring.IntBytes(key)))[0] != first.Self {
+		key++
+	}
+	step := func(n *simring.Node, from int) {
+		var got linearizable.Result
+		var err error
+		n.Step(linearizable.Step{Key: string(simring.IntBytes(key)), From: from, To: from + 1}, func(out linearizable.Result, e error) { got, err = out, e })
+		if r.World.Run(5 * time.Second); !got.Applied {
+			t.Fatalf("the step from %d gives %+v, %v", from, got, err)
+		}
+	}
+	first.Stale = r.Place(ring.New([]*ring.Node{first.Self}), 1)
+	step(first, 0)
+	first.Stale = nil
+	r.Nodes[1].Host.Skew(-time.Minute)
+	step(r.Nodes[1], 1)
+}

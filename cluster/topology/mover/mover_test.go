@@ -164,3 +164,17 @@ func TestFenced(t *testing.T) {
 		}
 	}
 }
+
+// TestMoveWaitsForOldReplica keeps the writes going to a replica that is down. It may come back, and answer the reads of an old coordinator.
+func TestMoveWaitsForOldReplica(t *testing.T) {
+	for down, want := range map[string]bool{"": true, "b": true, "c": false} {
+		b := newBench('a', down, nodes("abcd"), metadata.Motion{})
+		move := &metadata.Move{ID: 1, Phase: metadata.Finishing}
+		b.shifts = map[uint64]metadata.Shifts{move.ID: {"k": {{Old: nodes("abc"), New: nodes("abd")}}}}
+		b.phaseOver(b.state, move)
+		b.polls[question{messaging.LogAwait, move.Epoch}].yes = map[schema.UUID]bool{{'a'}: true, {'b'}: down != "b", {'c'}: down != "c", {'d'}: true}
+		if got := b.phaseOver(b.state, move); got != want {
+			t.Errorf("while %q is down, the move may end: %v", down, got)
+		}
+	}
+}
