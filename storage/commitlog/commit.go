@@ -3,6 +3,8 @@ package commitlog
 // syncPoint stands for one sync of the log.
 type syncPoint struct {
 	log *Log
+	// number counts the syncs of the log.
+	number uint64
 	// done is closed when the sync has ended. The field err then holds its result.
 	done chan struct{}
 	err  error
@@ -10,7 +12,14 @@ type syncPoint struct {
 	then []func(error)
 }
 
-func (l *Log) newSyncPoint() *syncPoint { return &syncPoint{log: l, done: make(chan struct{})} }
+// newSyncPoint returns the sync after Log.point.
+func (l *Log) newSyncPoint() *syncPoint {
+	p := &syncPoint{log: l, done: make(chan struct{})}
+	if l.point != nil {
+		p.number = l.point.number + 1
+	}
+	return p
+}
 
 // end reports the result of the sync. The callbacks get a goroutine of their own, because one that appends may have to wait for the syncer.
 func (p *syncPoint) end(err error) {
@@ -65,6 +74,14 @@ func (c Commit) enlist(f func(error)) (added bool) {
 	p.then = append(p.then, f)
 	p.log.wantLocked(p)
 	return true
+}
+
+// Later returns the one of two Commits of a log that includes the other.
+func (c Commit) Later(other Commit) Commit {
+	if c.point == nil || (other.point != nil && other.point.number > c.point.number) {
+		return other
+	}
+	return c
 }
 
 // Done reports whether Wait would return at once.

@@ -9,7 +9,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
@@ -125,7 +124,11 @@ func (c *Coordinator) casAlone(ctx context.Context, w *conditionalWrite, replica
 		return false, undecided
 	}
 	// A condition that has failed waits too, because it may have read a write that is not synced yet.
-	err = unsynced.Wait(c.local.Tail(w.Read.Table), err)
+	if err == nil {
+		if err := c.AwaitSync(c.local.Tail(w.Read.Table), w.Commit, cql.WriteCAS); err != nil {
+			return applied, err
+		}
+	}
 	return applied, c.WriteError(cmp.Or(err, c.current(w.Placement.Epoch)), w.Commit, cql.WriteCAS)
 }
 

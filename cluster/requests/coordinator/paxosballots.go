@@ -95,7 +95,7 @@ func (x *conditionalWrite) after(applied bool, err error) (pause time.Duration, 
 		x.wanted = 0
 		return x.until(x.hiddenBy + 1), true
 	}
-	if !applied && err == nil || x.Sent == 0 || x.ballot <= x.Sent {
+	if (!applied && err == nil) || x.Sent == 0 || x.ballot <= x.Sent {
 		return 0, false
 	}
 	// The write may have taken effect with a ballot above the client's timestamp. The client's next timestamp is sure to be higher only in

@@ -3,7 +3,6 @@ package coordinator
 import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -34,8 +33,8 @@ func (s *syncedRows) Err() error {
 	if err := s.Iterator.Err(); err != nil || s.synced {
 		return err
 	}
-	if err := unsynced.Wait(s.c.local.Tail(s.table), nil); err != nil {
-		return s.c.ReadError(err, s.level)
+	if err := s.c.AwaitSyncOfRead(s.c.local.Tail(s.table), s.level); err != nil {
+		return err
 	}
 	s.synced = true
 	return nil

@@ -158,7 +158,7 @@ func (px *Proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 	if err := px.WriteUnsynced(ctx, ms, kind, cl, &w); err != nil || w.Sync == nil {
 		return err
 	}
-	err := px.opts.Coordinator.WriteError(w.Sync.Wait(), cl, kind)
+	err := px.opts.Coordinator.Within(cql.Remaining(ctx)).AwaitSync(w.Sync, cl, kind)
 	w.Ended(err)
 	return err
 }

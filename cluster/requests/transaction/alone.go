@@ -27,6 +27,18 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 	if table := v.Table(partitions[0].table); table == nil || !v.isAlone(table) {
 		return false, nil
 	}
+	if ran, err = v.runLocked(ctx, c, t, partitions, cl); !ran || err != nil {
+		return ran, err
+	}
+	// The partitions are unlocked by now, so that their transactions share a sync. One that has only read waits for what it has seen.
+	if len(t.Writes) == 0 {
+		return true, c.AwaitSyncOfRead(v.pending.of(partitions), cl)
+	}
+	return true, c.AwaitSync(v.pending.of(partitions), cl, cql.WriteCAS)
+}
+
+// runLocked is the part of runAlone that needs the locks of the partitions.
+func (v *Voter) runLocked(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, partitions []partition, cl cql.Consistency) (ran bool, err error) {
 	// A node that joins waits for these locks before it copies data (see Meet), so it never copies half of a transaction.
 	defer v.lock(partitions)()
 	for _, p := range partitions {
@@ -85,7 +97,7 @@ func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, 
 	if entries == nil && (newExpiry || timestamp > v.Now().UnixMicro()+farAhead) {
 		entries = sliceutil.Map(partitions, func(p partition) entry { return entry{partition: p} })
 	}
-	if err = v.applyAlone(t, entries, ms, timestamp); errors.Is(err, storage.ErrUnknownTable) {
+	if err = v.applyAlone(t, partitions, entries, ms, timestamp); errors.Is(err, storage.ErrUnknownTable) {
 		return errDropped
 	}
 	if err != nil && len(ms) == 0 {
@@ -156,10 +168,10 @@ func closeAll(rows []row.Iterator) {
 	}
 }
 
-// applyAlone applies the writes as one commit log record, and waits until the record is as durable as commitlog_sync requires. If
+// applyAlone applies the writes as one commit log record, and notes the sync that commitlog_sync requires for it. If
 // "entries" is not nil, the same record stores an updated Paxos state for each partition. That state holds the time against which the
 // transaction checked TTLs, and a ballot that is higher than any ballot of another node.
-func (v *Voter) applyAlone(t *request.Transaction, entries []entry, ms []request.Mutation, timestamp int64) error {
+func (v *Voter) applyAlone(t *request.Transaction, partitions []partition, entries []entry, ms []request.Mutation, timestamp int64) error {
 	if entries != nil {
 		ballot := paxos.Ballot{Time: max(timestamp, v.horizon.Load().Bar+1)}
 		for i := range entries {
@@ -174,8 +186,8 @@ func (v *Voter) applyAlone(t *request.Transaction, entries []entry, ms []request
 		ms = v.appendRows(slices.Clip(ms), entries)
 	}
 	commit, err := v.ApplyNew(ms)
-	if err != nil {
-		return err
+	if err == nil && commit != (storage.Commit{}) {
+		v.pending.note(partitions, commit)
 	}
-	return commit.Wait()
+	return err
 }

@@ -30,7 +30,7 @@ type store struct {
 	horizon atomic.Pointer[horizon]
 	// locks keep the state and the rows of a partition from changing while a step reads both. A lock is held until the step's change is
 	// synced, so that nobody relies on a vote that a power cut could take back.
-	locks   [1024]longlock.Disk
+	locks   [lockCount]longlock.Disk
 	intents intents
 
 	raising longlock.Disk // orders the changes of horizon
@@ -75,9 +75,7 @@ func rowID(id schema.UUID) schema.UUID {
 
 // lock locks some partitions.
 func (s *store) lock(partitions []partition) (unlock func()) {
-	stripes := sliceutil.Map(partitions, func(p partition) uint32 {
-		return (crc32.ChecksumIEEE([]byte(p.key)) + uint32(p.table[3])) % uint32(len(s.locks))
-	})
+	stripes := sliceutil.Map(partitions, partition.stripe)
 	slices.Sort(stripes)
 	stripes = slices.Compact(stripes)
 	for _, i := range stripes {
@@ -244,4 +242,11 @@ func (s *store) Obsolete(x *row.Row) (isState, obsolete bool) {
 	overUpTo := s.horizon.Load().Over
 	recent := len(st.rescued) > 0 && st.rescued[len(st.rescued)-1].Time > overUpTo || s.expiryTimeOf(x) > s.leastExpiryTime()
 	return true, err == nil && rowID(schema.UUID(x.Clustering[0])) != horizonPartition.table && st.promised.Time <= overUpTo && !recent
+}
+
+const lockCount = 1024
+
+// stripe returns the number of a partition's lock.
+func (p partition) stripe() uint32 {
+	return (crc32.ChecksumIEEE([]byte(p.key)) + uint32(p.table[3])) % lockCount
 }

@@ -24,6 +24,7 @@ type Voter struct {
 	tickets *tickets
 	blocked blocked
 	holds   holds
+	pending pendingSyncs
 	// This is the time of the last call of Distrust, taken from the node's monotonic counter.
 	distrusted atomic.Int64
 	// closedRescues counts the recovered transactions that the voter has accepted in closed tables. A table is closed if it accepts no new

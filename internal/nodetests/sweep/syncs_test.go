@@ -277,6 +277,44 @@ func TestHeldSync(t *testing.T) {
 	})
 }
 
+// TestEachKindOfWriteWaitsAlike lets many writers change one partition of a single node. They share their syncs. While a sync is held, each
+// write ends soon after its timeout, which is 5 s for counters, and a read of another partition is answered.
+func TestEachKindOfWriteWaitsAlike(t *testing.T) {
+	onSyncRigs(t, []int{1}, nil, func(r *syncRig) {
+		const writers = 64
+		r.do(cql.One, "CREATE TABLE ks.x (k int PRIMARY KEY, v int) WITH transactional_mode = 'full'")
+		r.do(cql.One, "CREATE TABLE ks.l (k int PRIMARY KEY, l list<int>)")
+		r.do(cql.One, "INSERT INTO ks.l (k, l) VALUES (1, [1])")
+		for _, write := range []string{
+			"UPDATE ks.t SET v = 1 WHERE k = 1", "UPDATE ks.t SET v = 2 WHERE k = 1 IF EXISTS", "UPDATE ks.t SET v = 2 WHERE k = 1 IF v = 9",
+			"UPDATE ks.c SET v = v + 1 WHERE k = 1", "UPDATE ks.l SET l[0] = 2 WHERE k = 1",
+			"BEGIN BATCH UPDATE ks.t SET v = 1 WHERE k = 1; UPDATE lone.t SET v = 1 WHERE k = 1; APPLY BATCH",
+			"UPDATE ks.x SET v = 1 WHERE k = 1", "UPDATE ks.x SET v = 2 WHERE k = 1 IF EXISTS",
+			"BEGIN TRANSACTION UPDATE ks.x SET v += 1 WHERE k = 1; COMMIT TRANSACTION",
+		} {
+			requests := slices.Repeat([]client.Request{requestAt(cql.One, write)}, writers)
+			before := r.disks[0].syncs.Load()
+			r.must(r.nodes[0].conn.SendAll(requests, func(_ int, err error) { r.must(err) }))
+			if syncs := r.disks[0].syncs.Load() - before; syncs > writers/8 {
+				r.t.Errorf("%s: %d writers take %d syncs", write, writers, syncs)
+			}
+
+			r.disks[0].held.Store(true)
+			r.begin("UPDATE ks.t SET v = 1 WHERE k = 1")
+			begun := time.Now()
+			r.must(r.nodes[0].conn.SendAll(append(requests, requestAt(cql.One, "SELECT v FROM ks.x WHERE k = 2")), func(i int, err error) {
+				e, _ := errors.AsType[*cql.Error](err)
+				timedOut := e != nil && e.Code == cql.CodeWriteTimeout
+				if took := time.Since(begun); (i == writers && (err != nil || took > syncTime)) || (i < writers && (!timedOut || took > 8*time.Second)) {
+					r.t.Errorf("%s: request %d ends after %v: %v", write, i, took, err)
+				}
+			}))
+			r.disks[0].held.Store(false)
+			time.Sleep(time.Minute) // the node no longer counts as sick
+		}
+	})
+}
+
 // goroutinesIn counts the goroutines of the caller's bubble that are inside a function.
 func goroutinesIn(function string) (count int) {
 	buf := make([]byte, 16<<20)
