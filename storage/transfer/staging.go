@@ -179,8 +179,9 @@ func (s *Staging) put(name string, size int64, r io.Reader) error {
 		return err
 	}
 	fsys := s.service.root.FS
-	if free, _, err := fsys.Space(s.dir); err == nil && free < size {
-		return fmt.Errorf("%s needs %d bytes, but the disk has only %d free", name, size, free)
+	free, _, err := fsys.Space(s.dir)
+	if room := max(free-s.service.host.OwedBytes(), 0); err == nil && room < size {
+		return fmt.Errorf("%s needs %d bytes, but the disk has only %d free", name, size, room)
 	}
 	partial := path.Join(s.dir, name+partialMark+rand.Text())
 	f, err := fsys.Create(partial)

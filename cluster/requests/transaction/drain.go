@@ -32,9 +32,18 @@ func (v *Voter) ask(ctx context.Context, c *coordinator.Coordinator, nodes []*ri
 // Drain returns when all transactions that use a closed table are over. A table is closed while its transactional_mode is being turned
 // off, and while Voter.Hold has paused the writes. Drain needs all nodes to be up.
 func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
+	return v.drain(ctx, c, nil)
+}
+
+// nodesBesides returns the members without some that hold no transactions.
+func (v *Voter) nodesBesides(absent []*ring.Node) []*ring.Node {
+	return sliceutil.Filter(v.Nodes(), func(n *ring.Node) bool { return !ring.Has(absent, n.ID) })
+}
+
+func (v *Voter) drain(ctx context.Context, c *coordinator.Coordinator, absent []*ring.Node) error {
 	var before []status
 	for pauses := (backoff.Pause{First: time.Millisecond, Most: 200 * time.Millisecond}); ; {
-		now, err := v.ask(ctx, c, v.Nodes(), order{})
+		now, err := v.ask(ctx, c, v.nodesBesides(absent), order{})
 		if err != nil {
 			return err
 		}
@@ -65,21 +74,22 @@ const (
 )
 
 // Hold pauses the writes to all transactional tables for the duration d, and returns when no write is running. The id identifies this
-// pause, and must be new and not 0. If some transaction does not end, Hold resumes the writes and fails within seconds.
-func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64, d time.Duration) error {
-	if err := v.awaitUnblocked(ctx, c); err != nil {
+// pause, and must be new and not 0. If some transaction does not end, Hold resumes the writes and fails within seconds. It does
+// without the absent nodes, which must be no replicas.
+func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64, d time.Duration, absent ...*ring.Node) error {
+	if err := v.awaitUnblocked(ctx, c, absent); err != nil {
 		return err
 	}
 	limit := min(d, abandoned+drainTimeouts*c.Timeouts().CAS)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	_, err := v.ask(ctx, c, v.Nodes(), order{Hold: id, For: d})
+	_, err := v.ask(ctx, c, v.nodesBesides(absent), order{Hold: id, For: d})
 	if err == nil {
-		err = v.Drain(ctx, c)
+		err = v.drain(ctx, c, absent)
 	}
 	if err != nil {
 		// This request lets the writes go on again. A node that misses it resumes the writes when the duration d is over.
-		v.command(c, v.Nodes(), order{Hold: id}, func([]status, error) {})
+		v.command(c, v.nodesBesides(absent), order{Hold: id}, func([]status, error) {})
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("transactions were still under way after %v", limit)
@@ -89,9 +99,9 @@ func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64,
 
 // awaitUnblocked waits briefly until no node has a stuck transaction, and returns an error if one remains. Voter.Hold calls it before
 // pausing all transactional writes. With a stuck transaction Hold could not succeed, so it would pause the writes for nothing.
-func (v *Voter) awaitUnblocked(ctx context.Context, c *coordinator.Coordinator) error {
+func (v *Voter) awaitUnblocked(ctx context.Context, c *coordinator.Coordinator, absent []*ring.Node) error {
 	for begun := v.Clock.Now(); ; {
-		all, err := v.ask(ctx, c, v.Nodes(), order{})
+		all, err := v.ask(ctx, c, v.nodesBesides(absent), order{})
 		if err != nil {
 			return err
 		}
@@ -109,8 +119,8 @@ func (v *Voter) awaitUnblocked(ctx context.Context, c *coordinator.Coordinator) 
 var ErrLapsed = errors.New("transactions went on too early, because the time was over or a node has restarted")
 
 // Release resumes the writes that Hold has paused under the given id.
-func (v *Voter) Release(ctx context.Context, c *coordinator.Coordinator, id uint64) error {
-	all, err := v.ask(ctx, c, v.Nodes(), order{Hold: id})
+func (v *Voter) Release(ctx context.Context, c *coordinator.Coordinator, id uint64, absent ...*ring.Node) error {
+	all, err := v.ask(ctx, c, v.nodesBesides(absent), order{Hold: id})
 	if err == nil && !sliceutil.All(all, func(s status) bool { return s.Held }) {
 		return ErrLapsed
 	}

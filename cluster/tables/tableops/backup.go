@@ -173,14 +173,16 @@ func (ops *Service) HoldSnapshot(tag string, d time.Duration) {
 
 // HoldTransactions implements admin.Archiver.
 func (ops *Service) HoldTransactions(ctx context.Context, h operations.Hold) error {
+	// A node that waits for its turn to join has no rows.
+	absent := slices.DeleteFunc(ops.opts.Cluster.Metadata().Queued(), ops.opts.Cluster.Alive)
 	switch {
 	// The cluster has never had transactions, so other nodes may run a version that does not know this request.
 	case !ops.opts.Cluster.HasTransactions():
 		return nil
 	case h.Seconds == 0:
-		return ops.opts.Replica.Voter().Release(ctx, ops.opts.Coordinator, h.ID)
+		return ops.opts.Replica.Voter().Release(ctx, ops.opts.Coordinator, h.ID, absent...)
 	}
-	return ops.opts.Replica.Voter().Hold(ctx, ops.opts.Coordinator, h.ID, time.Duration(h.Seconds)*time.Second)
+	return ops.opts.Replica.Voter().Hold(ctx, ops.opts.Coordinator, h.ID, time.Duration(h.Seconds)*time.Second, absent...)
 }
 
 // OpenSnapshotFile implements admin.Archiver.

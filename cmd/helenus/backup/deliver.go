@@ -215,8 +215,8 @@ func (d *delivery) download(ctx context.Context, s *input) (err error) {
 	return nil
 }
 
-// sendPart sends receivers with the same token ranges their part of some SSTables, as one SSTable with the given id. If that part is all
-// of a single SSTable, its files are sent unchanged.
+// sendPart sends receivers with the same token ranges their part of some SSTables, as SSTables named after the given id. If that part is
+// all of a single SSTable, its files are sent unchanged.
 func (d *delivery) sendPart(ctx context.Context, to []receiver, from []*input, id string) error {
 	share := to[0].share
 	from = sliceutil.Filter(from, func(s *input) bool { return share.overlap(s.bounds()) })
@@ -247,24 +247,17 @@ func (d *delivery) sendPart(ctx context.Context, to []receiver, from []*input, i
 		return err
 	}
 	defer os.RemoveAll(dir)
-	desc := sstable.Descriptor{Version: needs.Version(sstable.NB), ID: id, Format: "big"}
-	w, err := sstable.NewWriter(d.fs, dir, desc, options)
-	if err != nil {
+	w := &pieces{delivery: d, to: to, dir: dir, first: sstable.Descriptor{Version: needs.Version(sstable.NB), ID: id, Format: "big"}, options: options}
+	if err := w.fit(from, share); err != nil {
 		return err
 	}
 	for i := 0; i < len(share) && err == nil; i++ {
 		err = cut(ctx, w, from, share[i])
 	}
-	if err == nil {
-		err = w.Finish()
-	}
 	if err != nil {
-		return errors.Join(err, w.Abort())
+		return errors.Join(err, w.abort())
 	}
-	if w.Keys() == 0 {
-		return nil
-	}
-	return d.send(ctx, to, dir, desc, id)
+	return w.send(ctx)
 }
 
 // bounds returns the tokens of the SSTable's first and last partition.
@@ -280,7 +273,7 @@ func (s *input) stream(r sstable.Range) row.Source {
 }
 
 // cut merges those partitions of some SSTables that lie in a token range, and writes them to w. Tombstones and expiry times are kept.
-func cut(ctx context.Context, w *sstable.Writer, from []*input, part span) (err error) {
+func cut(ctx context.Context, w *pieces, from []*input, part span) (err error) {
 	r := sstable.All()
 	if part.start != nil {
 		r.Start = sstable.KeyBound{Token: *part.start}
@@ -297,7 +290,7 @@ func cut(ctx context.Context, w *sstable.Writer, from []*input, part span) (err 
 			err = merged.Err()
 			break
 		}
-		err = cmp.Or(w.Append(p), ctx.Err())
+		err = cmp.Or(w.append(ctx, p), ctx.Err())
 	}
 	for i, stream := range streams {
 		if err := stream.Err(); err != nil {

@@ -114,7 +114,7 @@ func (r *restorer) checkDefaultLogin(ctx context.Context, whole *Manifest) error
 	if err != nil {
 		return err
 	}
-	if roles.defaultLogin || !roles.exist && !whole.RefusesDefaultLogin {
+	if roles.defaultLogin || (!roles.exist && !whole.RefusesDefaultLogin) {
 		return nil
 	}
 	if roles.defaultRole && r.bringsRoles() { // the restored role replaces the cluster's

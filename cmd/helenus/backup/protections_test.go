@@ -110,7 +110,8 @@ func TestBackupWithoutRolesKnowsTheDefaultPassword(t *testing.T) {
 			store := r.newStore()
 			m := r.backUp(store, "night", "z")
 			r.must(r.Close())
-			if r = startRig(t, 1, withLogins); rotated {
+			r = startRig(t, 1, withLogins)
+			if rotated {
 				r.refuses(r.restore(store, m, RestoreOptions{}), "default password")
 			} else {
 				r.must(r.restore(store, m, RestoreOptions{}))
