@@ -3,6 +3,7 @@ package planner
 import (
 	"errors"
 	"fmt"
+	"math/big"
 	"slices"
 	"strconv"
 	"strings"
@@ -188,10 +189,10 @@ func jsonMap(text string) (*types.JSONObject, error) {
 		what = "Array value (token `JsonToken.START_ARRAY`)"
 	case bool:
 		what = "Boolean value (token `JsonToken.VALUE_" + strings.ToUpper(strconv.FormatBool(v)) + "`)"
-	case float64:
-		what = "Floating-point value (token `JsonToken.VALUE_NUMBER_FLOAT`)"
-	default:
+	case int64, *big.Int:
 		what = "Integer value (token `JsonToken.VALUE_NUMBER_INT`)"
+	default:
+		what = "Floating-point value (token `JsonToken.VALUE_NUMBER_FLOAT`)"
 	}
 	return refuse(mismatch + "Cannot deserialize value of type `java.util.LinkedHashMap<java.lang.Object,java.lang.Object>` from " +
 		what + jsonStart(text))

@@ -1,6 +1,7 @@
 package types
 
 import (
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -28,6 +29,10 @@ func (t *Type) AppendJSON(dst, v []byte) []byte {
 	// Deviation: Cassandra writes "" for a duration of zero, and reads that back as an empty value.
 	if t.IsZeroDuration(v) {
 		return append(dst, `"0s"`...)
+	}
+	// Deviation: Cassandra leaves out the era, and reads the text back as another time.
+	if t.Kind == Timestamp && t.wellFormed(v) && Int64(v) < firstYearMillis {
+		return strconv.AppendInt(dst, Int64(v), 10)
 	}
 	bare := false
 	switch t.Kind {
@@ -201,3 +206,6 @@ func AppendJSONString(dst []byte, s string) []byte {
 	}
 	return append(dst, '"')
 }
+
+// firstYearMillis is the beginning of the year 1, in Unix milliseconds.
+const firstYearMillis = -62135596800000

@@ -60,7 +60,7 @@ func (e *JSONError) JavaError() string {
 }
 
 // DecodeJSON decodes the JSON value at the start of s, and ignores any text after that value. A number must be separated from such text by
-// white space. The result is nil, bool, string, int64, *big.Int (beyond 64 bits), float64 (with a point or exponent, infinite if out of
+// white space. The result is nil, bool, string, int64, *big.Int (beyond 64 bits), jsonFloat (with a point or exponent, infinite if out of
 // range), []any or *JSONObject. The error is a *JSONError.
 //
 // Source: JsonUtils.decodeJson, which converts numbers with a point to Java doubles, so decimals lose digits.
@@ -261,7 +261,7 @@ func (d *jsonDecoder) number() any {
 		if err != nil && !math.IsInf(f, 0) {
 			d.fail(start, "Invalid numeric value")
 		}
-		return f
+		return jsonFloat{f, text}
 	}
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return n
@@ -458,4 +458,22 @@ func (d *jsonDecoder) object(depth int) any {
 		}
 	}
 	return o
+}
+
+// jsonFloat is a JSON number with a point or an exponent, and its text.
+type jsonFloat struct {
+	value float64
+	text  string
+}
+
+// decimal returns the number as a decimal. That has Cassandra's scale, as in 10.5 for 10.50, unless a double would change the number.
+func (f jsonFloat) decimal() ([]byte, error) {
+	exact, err := TDecimal.FromString(f.text)
+	if err != nil {
+		return nil, err
+	}
+	if rounded, err := TDecimal.FromString(javaString(f)); err == nil && compareDecimal(rounded, exact) == 0 {
+		return rounded, nil
+	}
+	return exact, nil
 }

@@ -38,6 +38,9 @@ func (t *Type) FromJSON(decoded any) ([]byte, error) {
 		}
 		return nil, cql.Invalidf("Value '%s' is not a valid representation of a varint value", javaString(decoded))
 	case Decimal:
+		if f, ok := decoded.(jsonFloat); ok {
+			return f.decimal()
+		}
 		v, err := t.FromString(javaString(decoded))
 		if err != nil {
 			return nil, cql.Invalidf("Value '%s' is not a valid representation of a decimal value", javaString(decoded))
@@ -109,8 +112,8 @@ func (t *Type) numberFromJSON(decoded any) (v []byte, ok bool, err error) {
 		f = float64(x)
 	case *big.Int:
 		f, _ = new(big.Float).SetInt(x).Float64()
-	case float64:
-		f = x
+	case jsonFloat:
+		f = x.value
 	default:
 		return nil, false, nil
 	}
@@ -316,7 +319,7 @@ func javaClass(decoded any) string {
 		return "Long"
 	case *big.Int:
 		return "BigInteger"
-	case float64:
+	case jsonFloat:
 		return "Double"
 	case []any:
 		return "ArrayList"
@@ -346,8 +349,8 @@ func javaString(decoded any) string {
 		return strconv.FormatInt(x, 10)
 	case *big.Int:
 		return x.String()
-	case float64:
-		return string(appendFloat(nil, x, 64))
+	case jsonFloat:
+		return string(appendFloat(nil, x.value, 64))
 	case []any:
 		return "[" + strings.Join(sliceutil.Map(x, javaString), ", ") + "]"
 	case *JSONObject:

@@ -32,6 +32,9 @@ func TestTextGolden(t *testing.T) {
 			if typ.IsZeroDuration(v) {
 				args[2] = `"0s"` // Cassandra's "" is read back as an empty value
 			}
+			if typ.Kind == Timestamp && len(v) == 8 && Int64(v) < firstYearMillis {
+				args[2] = strconv.FormatInt(Int64(v), 10) // Cassandra's text lacks the era
+			}
 		case "cqllit":
 			got = string(typ.AppendCQL(nil, v))
 		}
@@ -54,6 +57,9 @@ func TestFromStringGolden(t *testing.T) {
 	})
 }
 
+// roundedDecimals maps the JSON numbers that Cassandra rounds to a double to their exact decimals.
+var roundedDecimals = map[string]string{"1E400": "ok xfffffe7001", "100000000000000000000.5": "ok x000000013635c9adc5dea00005"}
+
 func TestFromJSONGolden(t *testing.T) {
 	golden(t, "fromjson.tsv", func(t *testing.T, typ *Type, args []string) {
 		s, err := strconv.Unquote(args[0])
@@ -68,6 +74,9 @@ func TestFromJSONGolden(t *testing.T) {
 		} else {
 			v, err = typ.FromJSON(decoded)
 			got = answer(t, enhex(v), err)
+		}
+		if exact, rounded := roundedDecimals[s]; rounded && typ.Kind == Decimal {
+			args[1] = exact
 		}
 		if !sameAnswer(got, args[1]) {
 			t.Errorf("%s: from JSON %s: %q, want %q", typ, args[0], got, args[1])

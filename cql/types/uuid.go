@@ -80,9 +80,8 @@ func TimeuuidTicks(u []byte) int64 {
 	return int64(reorderTime(binary.BigEndian.Uint64(u))&(1<<60-1)) - gregorianOffset
 }
 
-// TimeuuidMillis returns the time of a version 1 UUID of 16 bytes, in Unix milliseconds. Like Cassandra, it first rounds down to whole
-// microseconds. It then truncates to milliseconds, which rounds toward 1970.
+// TimeuuidMillis returns the time of a version 1 UUID of 16 bytes, in Unix milliseconds. It rounds down. Deviation: Cassandra rounds
+// toward 1970.
 func TimeuuidMillis(u []byte) int64 {
-	micros := (TimeuuidTicks(u)+gregorianOffset)/10 - gregorianOffset/10
-	return micros / 1000
+	return (TimeuuidTicks(u)+gregorianOffset)/10000 - gregorianOffset/10000
 }

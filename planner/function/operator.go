@@ -255,7 +255,7 @@ func temporal(name string, sign int64, t *types.Type) *Function {
 			return nil, op.failure(t, types.TDuration, "The duration must have a day precision. Was: "+string(d.Append(nil)))
 		case d.Nanos%1e6 != 0:
 			return nil, op.failure(t, types.TDuration, "The duration must have a millisecond precision. Was: "+string(d.Append(nil)))
-		case !exact || t.Kind == types.Date && !isDate(ms):
+		case !exact || (t.Kind == types.Date && !isDate(ms)):
 			return nil, op.failure(t, types.TDuration, outOfRange(t))
 		case t.Kind == types.Date:
 			return dateOf(ms), nil
