@@ -129,6 +129,8 @@ func (s *scope) groupCall(p *SelectPlan, g *Grouping, x *callSelectable) (*schem
 	case columns[0].Kind != schema.Clustering:
 		return nil, cql.Invalidf("Group by functions are only supported on clustering columns, got %s", columns[0].Name)
 	}
+	// The groups and the errors of the function depend on the clear value.
+	s.masks.noteTested(func(c *schema.Column) bool { return c == columns[0] })
 	p.Fetch = b.fetch
 	g.By, g.ByFetch = by, b.used[0]
 	return columns[0], nil

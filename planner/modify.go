@@ -163,7 +163,10 @@ func (s *scope) finish(m *ModificationPlan) error {
 		s.beginMasks()
 		m.Masks = s.masks
 		m.Masks.noteTested(func(c *schema.Column) bool {
-			return m.Where.restricts(c) || slices.ContainsFunc(m.If.Columns, func(x Condition) bool { return x.Column == c })
+			// A write such as c = c + 1 can overflow, which reveals something about the stored value as a condition does.
+			computes := func(o Operation) bool { return o.Kind == OpCompute && o.Column == c }
+			return m.Where.restricts(c) || slices.ContainsFunc(m.If.Columns, func(x Condition) bool { return x.Column == c }) ||
+				slices.ContainsFunc(slices.Concat(m.Static, m.Regular), computes)
 		})
 	}
 	byColumn := func(a, b Operation) int { return int(a.Column.ID) - int(b.Column.ID) }
