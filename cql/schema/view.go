@@ -287,9 +287,9 @@ func (b *viewBuilder) placeKey() error {
 		return cql.Invalidf("Cannot include more than one non-primary key column in materialized view primary key (got %s)", join(others))
 	}
 	b.t.View.Strict = len(others) == 1
-	// A row of the base table may show any of the forms in which its clustering was written.
+	// A row of the base table may show any of the forms in which its clustering was written. Its partition key has only one.
 	for _, c := range b.t.PartitionKey {
-		if c.Type.FirstUserType() != nil || b.base.ByID[c.ID].Kind == Clustering && c.Type.HasEqualForms() {
+		if kind := b.base.ByID[c.ID].Kind; (kind == Clustering && c.Type.HasEqualForms()) || (kind == Regular && c.Type.FirstUserType() != nil) {
 			b.t.View.OneForm = append(b.t.View.OneForm, c.ID)
 		}
 	}
@@ -448,7 +448,7 @@ func (v *View) whereText(base *Table) string {
 		if terms[i] = names(columns); x.Tuple {
 			terms[i] = "(" + terms[i] + ")"
 		}
-		terms[i] += " " + x.Text
+		terms[i] += " " + x.text(columns)
 	}
 	return strings.Join(terms, " AND ")
 }

@@ -276,6 +276,18 @@ func TestViewKeyInTwoForms(t *testing.T) {
 	})
 }
 
+// TestViewKeepsPartitionsApart has two partitions whose keys are equal values with different bytes.
+func TestViewKeepsPartitionsApart(t *testing.T) {
+	withViews(t, 1, func(r *rig) {
+		r.Run(r.conns[0], "CREATE TYPE ks.money (amount decimal)", "CREATE TABLE ks.m (p frozen<money> PRIMARY KEY, v int)",
+			"CREATE MATERIALIZED VIEW ks.mv AS SELECT * FROM ks.m WHERE p IS NOT NULL AND v IS NOT NULL PRIMARY KEY ((p, v))",
+			"INSERT INTO ks.m (p, v) VALUES ({amount: 1.50}, 1)", "INSERT INTO ks.m (p, v) VALUES ({amount: 1.5}, 1)", "DELETE FROM ks.m WHERE p = {amount: 1.5}")
+		if got := strings.Join(r.pages(0, cql.One, "SELECT JSON p FROM ks.mv"), ""); got != `{"p": {"amount": 1.50}}` {
+			r.T.Error(got)
+		}
+	})
+}
+
 func TestListLosesValueFromBeforeAlterType(t *testing.T) {
 	withViews(t, 1, func(r *rig) {
 		r.Run(r.conns[0], "CREATE TYPE ks.place (town text)", "CREATE TABLE ks.trips (k int PRIMARY KEY, l list<frozen<place>>)",
@@ -283,6 +295,33 @@ func TestListLosesValueFromBeforeAlterType(t *testing.T) {
 			"UPDATE ks.trips SET l = l - [{town: 'a'}, {town: 'b', street: 'x'}] WHERE k = 1")
 		if got := r.pages(0, cql.One, "SELECT JSON l FROM ks.trips"); got[0] != `{"l": [{"town": "b", "street": null}]}` {
 			r.T.Error(got)
+		}
+	})
+}
+
+// TestViewFilterAfterRename swaps the names of two fields. A view that is created from the description must have the same rows.
+func TestViewFilterAfterRename(t *testing.T) {
+	withViews(t, 1, func(r *rig) {
+		r.Run(r.conns[0], "CREATE TYPE ks.pair (a int, b int)", "CREATE TABLE ks.f (k int, c frozen<pair>, d int, PRIMARY KEY (k, c, d))")
+		filters := []string{
+			"c = {a: 1, b: 2} AND d IS NOT NULL", "c IN ({a: 1, b: 2}, {a: 7}) AND d IS NOT NULL", "c < {a: 2, b: 0} AND d IS NOT NULL",
+			"(c, d) = ({a: 1, b: 2}, 0)", "(c, d) IN (({a: 1, b: 2}, 0), ({a: 7}, 1))", "(c, d) <= ({a: 1, b: 2}, 0)", "(c) < ({a: 2}) AND d IS NOT NULL",
+		}
+		for i, filter := range filters {
+			r.Run(r.conns[0], fmt.Sprintf("CREATE MATERIALIZED VIEW ks.old%d AS SELECT * FROM ks.f WHERE k IS NOT NULL AND %s PRIMARY KEY (d, k, c)", i, filter))
+		}
+		r.Run(r.conns[0], "ALTER TYPE ks.pair RENAME a TO x", "ALTER TYPE ks.pair RENAME b TO a", "ALTER TYPE ks.pair RENAME x TO b")
+		for i := range filters {
+			described := r.Run(r.conns[0], fmt.Sprint("DESCRIBE MATERIALIZED VIEW ks.old", i)).Rows[0][3]
+			r.Run(r.conns[0], strings.Replace(string(described), "ks.old", "ks.new", 1))
+		}
+		r.Run(r.conns[0], "INSERT INTO ks.f (k, c, d) VALUES (1, {b: 1, a: 2}, 0)", "INSERT INTO ks.f (k, c, d) VALUES (2, {b: 2, a: 1}, 0)")
+		for i, filter := range filters {
+			for _, view := range []string{"old", "new"} {
+				if got := r.pages(0, cql.One, fmt.Sprint("SELECT JSON k FROM ks.", view, i)); !slices.Equal(got, []string{`{"k": 1}`}) {
+					r.T.Errorf("%s: the %s view has %s", filter, view, got)
+				}
+			}
 		}
 	})
 }
