@@ -288,7 +288,6 @@ func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mu
 	c.env.Guard.Rewind(c.warned)
 	st := c.st
 	st.again(c.env, ballot)
-	st.transaction = c.table.Transactional()
 	for current.NextPartition() {
 		var err error
 		if c.found, err = st.keep(current, noLimit); err != nil {
@@ -326,8 +325,8 @@ func (c *casRequest) change(s casStatement, before map[string]readRows) error {
 		return err
 	}
 	st.params.timestamp = st.timestamp
-	// In a transaction, writeParams.rowDeletion makes the deletion older.
-	if (t.all || len(t.slices) > 0) && c.batch && !st.transaction {
+	st.transaction = c.table.Transactional() && p.Verb != planner.Delete // deletions follow the same rules in all tables
+	if (t.all || len(t.slices) > 0) && c.batch {
 		st.params.timestamp--
 	}
 	return st.change(p, c.key, t)

@@ -35,7 +35,7 @@ func (c *casRequest) lacksFirstRow() bool {
 		return false
 	}
 	// A single statement that tests columns shows only those, and so only needs to know that the partition exists.
-	return c.batch || c.exists || !c.showsStatic() && len(c.found.rows) == 0
+	return c.batch || c.exists || (!c.showsStatic() && len(c.found.rows) == 0)
 }
 
 // findFirstRow replaces the rows that were read by the partition's first row. It keeps the static row on which the conditions have failed.

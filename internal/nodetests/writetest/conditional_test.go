@@ -236,3 +236,23 @@ func TestStreamDoesNotStarve(t *testing.T) {
 		r.must(<-ended)
 	})
 }
+
+// TestConditionalBatchesDeleteAlike runs batches that delete and write on an ordinary table and on a transactional one.
+func TestConditionalBatchesDeleteAlike(t *testing.T) {
+	t.Parallel()
+	harness.Bubble(t, func(t *testing.T) {
+		r := start(t, 1, "cql_dialect: 6.0\n")
+		r.Run(r.conns[0], "CREATE TABLE ks.x (k int, c int, v int, PRIMARY KEY (k, c)) WITH transactional_mode = 'full'")
+		for k, c := range []struct {
+			rows  string
+			stays int
+		}{{" AND c = 1", 0}, {" AND c < 5", 1}, {"", 1}} {
+			for _, table := range []string{"ks.t", "ks.x"} {
+				r.do(0, nil, "BEGIN BATCH INSERT INTO %s (k, c) VALUES (%d, 1) IF NOT EXISTS DELETE FROM %[1]s WHERE k = %[2]d%s APPLY BATCH", table, k, c.rows)
+				if got := len(r.do(0, nil, "SELECT c FROM %s WHERE k = %d", table, k).Rows); got != c.stays {
+					t.Errorf("%s has %d rows after the deletion of k = %d%s", table, got, k, c.rows)
+				}
+			}
+		}
+	})
+}
