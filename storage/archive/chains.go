@@ -15,6 +15,11 @@ import (
 // chain describes the segments that an archive has of one commit log.
 type chain struct {
 	first, last commitlog.ArchivedSegment
+	// firstName is the file of the first segment. segments lists all that have records.
+	firstName string
+	segments  []commitlog.ArchivedSegment
+	// ofClients has the ids of the segments with a write of a client.
+	ofClients map[uint64]bool
 	// ends holds the sequence number that follows each segment.
 	ends map[uint64]bool
 	// restorable is the point in time just before the last write of a client, or row.NoTimestamp.
@@ -29,7 +34,7 @@ type chains map[uint32]*chain
 func (all chains) of(s commitlog.ArchivedSegment) *chain {
 	c := all[s.Log]
 	if c == nil {
-		c = &chain{ends: map[uint64]bool{}, restorable: row.NoTimestamp}
+		c = &chain{ends: map[uint64]bool{}, ofClients: map[uint64]bool{}, restorable: row.NoTimestamp}
 		all[s.Log] = c
 	}
 	return c
@@ -42,9 +47,13 @@ func (all chains) add(s commitlog.ArchivedSegment) (gap bool) {
 		c.first = s
 	}
 	gap = c.last.Records > 0 && s.First > c.last.First+uint64(c.last.Records) && !all.continues(s)
-	c.last, c.ends[s.First+uint64(s.Records)] = s, true
+	c.last, c.ends[endOf(s)] = s, true
+	c.segments = append(c.segments, s)
 	return gap
 }
+
+// endOf returns the sequence number that follows a segment.
+func endOf(s commitlog.ArchivedSegment) uint64 { return s.First + uint64(s.Records) }
 
 // continues reports whether a segment begins where another one of its log ends. An older version may have written either of them.
 func (all chains) continues(s commitlog.ArchivedSegment) bool {

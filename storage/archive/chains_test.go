@@ -4,9 +4,11 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"path"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/helenusdb/helenus/storage/commitlog"
@@ -66,4 +68,60 @@ func TestLogThatBeginsAfterTheGoal(t *testing.T) {
 	if err != nil || said.Len() > 0 {
 		t.Errorf("%v\n%s", err, &said)
 	}
+}
+
+// appendTo restarts the log in a folder under a name, appends one record, and returns the new segment.
+func appendTo(t *testing.T, mem vfs.FS, dir, start string, released uint64) string {
+	t.Helper()
+	l := commitlog.Open(mem, dir, commitlog.Options{SegmentSize: 4096, Released: released, MinSequence: released})
+	err := mem.MkdirAll(dir)
+	_, replayErr := l.ReplayInto(func(n int) []byte { return make([]byte, n) }, func(commitlog.Record) error { return nil })
+	time.Sleep(time.Millisecond)
+	l.SetName(start)
+	l.Start()
+	_, _, appendErr := l.Append(request.EncodeMutations(nil, nil))
+	if err := errors.Join(err, replayErr, appendErr, l.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return dir + "/" + commitlog.FileName(l.Newest())
+}
+
+// TestBrokenHistories verifies archives of a node whose log was emptied, or whose folder was put back from a copy.
+func TestBrokenHistories(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mem := vfs.NewMem()
+		first := appendTo(t, mem, "/log", "80000001", 0)
+		s, err := commitlog.ReadSegment(mem, first, func(commitlog.Record) error { return nil })
+		if err := errors.Join(err, mem.MkdirAll("/copy"), mem.Link(first, "/copy/"+path.Base(first))); err != nil {
+			t.Fatal(err)
+		}
+		snapshot := &Position{Log: s.Log, Sequence: 1, Time: time.Now().UnixMicro()}
+		second := appendTo(t, mem, "/log", "80000002", 0)
+		between := time.Now().UnixMicro()
+		emptied, putBack := appendTo(t, mem, "/emptied", "80000003", 2), appendTo(t, mem, "/copy", "80000004", 0)
+		for _, c := range []struct {
+			archive []string
+			at      int64
+			refusal string
+		}{
+			{[]string{first, second, emptied}, math.MaxInt64, ""},
+			{[]string{first, emptied}, math.MaxInt64, "lacks the writes before " + emptied},
+			{[]string{emptied}, math.MaxInt64, "lacks the writes before " + emptied},
+			{[]string{first, emptied}, between, ""},
+			{[]string{first, second, putBack}, math.MaxInt64, "out of the archive: " + path.Base(second)},
+			{[]string{first, second, putBack}, between, ""},
+			{[]string{first, putBack}, math.MaxInt64, ""},
+			{[]string{first, second, first, second}, math.MaxInt64, ""},
+		} {
+			r := restore{to: Target{FS: mem, Log: slog.New(slog.DiscardHandler), Snapshot: snapshot}, goal: Point{c.at, c.at}}
+			err := r.verify(t.Context(), func(yield func(string, error) bool) {
+				for i := 0; i < len(c.archive) && yield(c.archive[i], nil); {
+					i++
+				}
+			})
+			if (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+				t.Errorf("%q up to %d: %v, want %q", c.archive, c.at, err, c.refusal)
+			}
+		}
+	})
 }

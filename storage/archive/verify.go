@@ -89,7 +89,7 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 		}
 		before := c.restorable
 		if restorable != row.NoTimestamp {
-			c.restorable = restorable
+			c.restorable, c.ofClients[s.ID] = restorable, true
 		}
 		needed := !r.isDone(s)
 		if needed && (err != nil || s.Torn > 0) {
@@ -99,6 +99,7 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 		if previousName = filepath.Base(name); s.Records == 0 {
 			continue
 		}
+		c.firstName = cmp.Or(c.firstName, name)
 		if gap := logs.add(s) && needed; gap && r.to.AcceptGaps {
 			r.to.Log.Warn("The archive lacks the writes before a segment", slog.String("segment", name))
 		} else if gap {
@@ -107,6 +108,14 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 	}
 	r.line.finish()
 	r.placeSnapshot()
+	if err := r.checkOneHistory(logs); err != nil {
+		return err
+	}
+	for id := range logs {
+		if d := r.gapBefore(logs, id); d != nil && !r.to.AcceptGaps {
+			note(d)
+		}
+	}
 	// Damage on a branch that an earlier restore has abandoned does no harm, unless some table has stayed on that branch.
 	damages = slices.DeleteFunc(damages, func(d placed[*DamageError]) bool {
 		return r.goal.Until <= d.event.Restorable || !d.event.Missing && r.line.abandoned(d.place, d.event.Restorable)

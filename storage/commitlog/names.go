@@ -12,6 +12,9 @@ import (
 // nameBits is the number of low bits of a segment's id that name a start.
 const nameBits = 32
 
+// FileName returns the name of the file of a segment.
+func FileName(id uint64) string { return segmentName(id) }
+
 // StartName returns the name of a start that has drawn a number.
 func StartName(number uint32) string { return fmt.Sprintf("%08x", number) }
 
@@ -44,5 +47,5 @@ func HasRecords(fsys vfs.FS, name string) bool {
 	defer func() { _ = f.Close() }() // only read, so nothing can be lost
 	b := make([]byte, segmentHeader+recordHeader)
 	n, err := f.ReadAt(b, 0)
-	return err != nil && !errors.Is(err, io.EOF) || significant(b[:n]) > segmentHeader
+	return (err != nil && !errors.Is(err, io.EOF)) || significant(b[:n]) > segmentHeader
 }
