@@ -29,6 +29,7 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/planner/function"
@@ -310,12 +311,14 @@ func ensureLater(ctx context.Context, roles *access.Manager, log *slog.Logger) {
 // serveCQL creates the session handler that the transport serves. Its background tasks end with ctx.
 func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f *Options, b *Budget, n *node.Node, native *nativeTransport) error {
 	passwords, _ := cfg.Logins()
+	rolesChanged := make(chan struct{}, 1)
+	tasks.Go(func() { flushRoles(ctx, n, rolesChanged) })
 	roles := access.New(access.Options{
 		Backend: n.Backend(), Partitioner: n.Partitioner(), Passwords: passwords, Datacenter: cfg.DC, Log: native.log,
 		Authorize: cfg.Authorizer == "CassandraAuthorizer", Settings: cfg.Access.WithCaches(cfg.Tuning), Datacenters: n.Datacenters,
 		First: access.FirstRole{Name: cfg.Superuser.Name, Password: cfg.Superuser.Password, Exists: cfg.KeptLogins(), Alone: !n.HasPeers()},
 
-		CIDRModeNamed: cfg.CIDRModeNamed, Locked: native.insight.RoleLocked,
+		CIDRModeNamed: cfg.CIDRModeNamed, Locked: native.insight.RoleLocked, Changed: func() { wake.Up(rolesChanged) },
 	})
 	rails := &guardrails{Rails: native.controls.rails, node: n}
 	settings := n.Settings.Tuning()

@@ -29,6 +29,8 @@ type Options struct {
 	auth.Settings
 	// CIDRModeNamed says that the operator has chosen whether CIDR groups are enforced or only monitored.
 	CIDRModeNamed bool
+	// Changed, unless nil, is called after this node may have changed roles or permissions. It must not block.
+	Changed func()
 	// Locked, unless nil, is called after a statement has forbidden another role to log in.
 	Locked func(ctx context.Context, role string)
 	// Datacenter is the name of this node's data center.

@@ -45,6 +45,21 @@ func TestResetPassword(t *testing.T) {
 	})
 }
 
+func TestEmptiedLogKeepsRoles(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		m, logins := newMachine(t, 1), variables("authenticator", "PasswordAuthenticator", "authorizer", "CassandraAuthorizer")
+		m.start(m, logins).must("cassandra", createAnn, "GRANT SELECT ON system_auth.roles TO ann", "ALTER ROLE cassandra WITH PASSWORD = 'new'")
+		time.Sleep(time.Second)
+		m.must("cassandra:new", "REVOKE SELECT ON system_auth.roles FROM ann")
+		time.Sleep(time.Second)
+		m.kill()
+		m.emptyLog()
+		if rows := m.start(m, logins).must("cassandra:new", "LIST ALL PERMISSIONS OF ann"); len(rows) > 0 {
+			t.Errorf("the role has %q again", rows)
+		}
+	})
+}
+
 // TestMemberTakesLoginsOfOthers restarts a node of a ring without settings, after it has run without logins.
 func TestMemberTakesLoginsOfOthers(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {

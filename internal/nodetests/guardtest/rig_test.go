@@ -24,6 +24,8 @@ import (
 	"github.com/helenusdb/helenus/internal/dialer"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -149,6 +151,15 @@ func (m *machine) kill() {
 	if m.run != nil {
 		_ = m.run.Kill() // a killed process reports nothing
 		m.run = nil
+	}
+}
+
+// emptyLog deletes the segments of the commit log.
+func (m *machine) emptyLog() {
+	names, err := m.disk.List("data/commitlog")
+	must(m.t, err)
+	for _, name := range sliceutil.Filter(names, commitlog.IsSegment) {
+		must(m.t, m.disk.Remove("data/commitlog/"+name))
 	}
 }
 

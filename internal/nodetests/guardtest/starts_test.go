@@ -113,11 +113,7 @@ func TestKeptLoginsNeedARole(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		m, password := newMachine(t, 1), variables("superuser_password", "a long secret")
 		m.start(m, password).kill()
-		names, err := m.disk.List("data/commitlog")
-		must(t, err)
-		for _, name := range names {
-			must(t, m.disk.Remove("data/commitlog/"+name))
-		}
+		m.emptyLog()
 		for range 2 {
 			m.refuses(m, settings{}, "HELENUS_SUPERUSER_PASSWORD")
 		}
