@@ -147,8 +147,10 @@ func TestUndoWindowWaitsForFreedSpace(t *testing.T) {
 	r.run(5)
 	r.expect(false, 1005)
 	r.expect(true, 1090)
-	r.run(300) // the space never comes
-	r.expect(false, 1400)
+	r.run(45) // the space never comes
+	r.free.Store((1 << 30) / 6)
+	r.run(1)
+	r.expect(false, 1090, 1150)
 }
 
 func TestUndoWindowKeepsItsLimit(t *testing.T) {
@@ -157,7 +159,8 @@ func TestUndoWindowKeepsItsLimit(t *testing.T) {
 	r.o.Undo.MaxBytes = r.undo.Status().Bytes / 2
 	r.reopen()
 	for range 100 {
-		if r.run(1); r.undo.Status().Bytes > r.o.Undo.MaxBytes {
+		r.run(1)
+		if r.undo.Status().Bytes > r.o.Undo.MaxBytes {
 			t.Fatalf("the status is %+v, and the limit %d", r.undo.Status(), r.o.Undo.MaxBytes)
 		}
 	}

@@ -118,6 +118,11 @@ func (n *StoppedNode) read(fsys vfs.FS, dir string, others []string) error {
 	if err != nil {
 		return err
 	}
+	for _, given := range others {
+		if logfolder.HasForeignWrites(fsys, dir, given) {
+			n.note(fmt.Errorf("the commit log in %s, because the last start of this data folder has not had its segments", given))
+		}
+	}
 	if others, err = directoriesOf(fsys, log.Host, dir, others); err != nil {
 		return err
 	}

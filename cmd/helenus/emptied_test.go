@@ -54,10 +54,10 @@ func (m *machine) run(statements ...string) {
 	}
 }
 
-// empty removes the content of the folders that match the patterns.
+// empty removes the content of the folders that match the patterns. Like "rm -rf DIR/*", it leaves hidden files.
 func (m *machine) empty(patterns ...string) {
 	for _, p := range patterns {
-		names, _ := filepath.Glob(m.path(p + "/*"))
+		names, _ := filepath.Glob(m.path(p + "/[^.]*"))
 		for _, name := range names {
 			must(m.t, os.RemoveAll(name))
 		}

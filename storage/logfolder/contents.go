@@ -29,8 +29,8 @@ func (p *pair) survey(dir string) (contents, error) {
 	recorded := p.place.value
 	hasOwnMark := c.mark.found() && recorded.has(c.mark.value.Start)
 	// If the record is damaged, nothing is known. A log in the data folder has come with that folder.
-	c.hasForeignMark = c.mark.found() && !hasOwnMark && (p.place.found() || p.place.missing() && !vfs.Contains(p.FS, p.Data, dir))
-	believed := p.Restoring || recorded.Names == nil && len(segments) > 0 && !c.hasForeignMark && !p.outrunsCleanStop(dir)
+	c.hasForeignMark = c.mark.found() && !hasOwnMark && (p.place.found() || (p.place.missing() && !vfs.Contains(p.FS, p.Data, dir)))
+	believed := p.Restoring || (recorded.Names == nil && len(segments) > 0 && !c.hasForeignMark && !p.outrunsCleanStop(dir))
 	for _, name := range segments {
 		start := commitlog.StartOf(name)
 		if !believed && !slices.Contains(recorded.Names, start) {

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/internal/shellword"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -65,7 +66,13 @@ func WasIn(fsys vfs.FS, data, dir string) bool {
 func IsForeign(fsys vfs.FS, data, log string) bool {
 	p := Folders{FS: fsys, Data: data, Log: log}.open()
 	c, _ := p.survey(p.Log) // the reader of the log reports the error
-	return p.isBlank() || len(c.foreign) > 0 || len(c.own) == 0 && len(c.empty) > 0
+	return p.isBlank() || len(c.foreign) > 0 || (!c.hasLastStart && len(c.own)+len(c.empty) > 0)
+}
+
+// HasForeignWrites reports whether a folder has records of a start that the given data folder does not know.
+func HasForeignWrites(fsys vfs.FS, data, log string) bool {
+	c, _ := Folders{FS: fsys, Data: data}.open().survey(log) // the reader of the log reports the error
+	return len(c.foreign) > 0
 }
 
 // pair is what a start knows of its two folders.
@@ -106,7 +113,8 @@ type plan struct {
 
 // plan returns an error if the node must not start.
 func (p *pair) plan() (next plan, err error) {
-	if next.at.dir = p.Log; !p.isBlank() {
+	next.at.dir = p.Log
+	if !p.isBlank() {
 		if next.at, err = p.survey(p.Log); err != nil {
 			return next, p.refuseUnusable(err)
 		}
@@ -115,6 +123,9 @@ func (p *pair) plan() (next plan, err error) {
 		}
 	}
 	next.from = p.source(&next.at)
+	if next.from != nil && vfs.Contains(p.FS, path.Join(next.from.dir, folder.UndoDir), p.Log) {
+		return next, fmt.Errorf("the commit log cannot move to %s, because that is a part of it. Nothing was changed", p.Log)
+	}
 	if next.from == nil && !next.at.hasLastStart && !p.Restoring {
 		switch {
 		case !p.wasKilled():
@@ -131,7 +142,7 @@ func (p *pair) plan() (next plan, err error) {
 
 // source describes the folder from which the log must be moved into the configured one, or returns nil.
 func (p *pair) source(at *contents) *contents {
-	if p.Restoring || !p.isBlank() && p.wasIn(at.dir) {
+	if p.Restoring || (!p.isBlank() && p.wasIn(at.dir)) {
 		return nil
 	}
 	from := p.findIn(p.formerFolders())
@@ -187,7 +198,7 @@ func (p *pair) otherHome(c *contents) *pair {
 	}
 	// The mark in a copy of a log still names the original's data folder.
 	other := Folders{FS: p.FS, Data: home}.open()
-	if other.wasIn(c.dir) || !other.place.found() && !vfs.Same(p.FS, path.Dir(c.dir), p.Data) {
+	if other.wasIn(c.dir) || (!other.place.found() && !vfs.Same(p.FS, path.Dir(c.dir), p.Data)) {
 		return other
 	}
 	return nil
@@ -246,7 +257,8 @@ func (p *pair) refuseMissing() error {
 		was = "It was in " + p.linked + ", which is missing or empty, or to which another data folder links too"
 	}
 	return fmt.Errorf("the node in %s was killed, and its last writes are only in a commit log that it cannot find. %s. Nothing was changed. "+
-		"Start the node with the volumes and the commitlog_directory of its last start. To give those writes up instead, run:\n  touch %s",
+		"Start the node with the volumes and the commitlog_directory of its last start, and a copy with a copy of that log. To give those "+
+		"writes up for good instead, run:\n  touch %s",
 		p.Data, was, shellword.Quote(path.Join(p.Data, smallfile.LostLogMark)))
 }
 

@@ -193,6 +193,7 @@ func TestStarts(t *testing.T) {
 			d.must(err)
 			d.Cleanup(func() { d.must(lock.Close()) })
 		}, "log", "in use by another process", 0},
+		{"a move into the log's own history", func(d disk) { d.start("data", "log", true) }, "log/undo", "a part of it", 0},
 		{"a copy with a new setting", func(d disk) { d.start("first", "first/"+Name, true); d.copy("first", "data") }, "log", "", 1},
 		{"version 0.5.0", func(d disk) { d.marked("data", "log", "a") }, "log", "", 1},
 		{"version 0.5.0, and a new setting", func(d disk) { d.marked("data", "log", "a") }, inside, "", 1},
@@ -331,3 +332,18 @@ func (u unsynced) Create(name string) (vfs.File, error) {
 type unsyncedFile struct{ vfs.File }
 
 func (unsyncedFile) Sync() error { return nil }
+
+// TestLogsOfLoad judges the folders that somebody may give to helenus sstable load beside the folder of a killed node.
+func TestLogsOfLoad(t *testing.T) {
+	d := disk{t, unsynced{vfs.OS{}}, vfs.Slashed(t.TempDir())}
+	d.start("data", "log", false)
+	d.copy("log", "earlier")
+	d.start("data", "log", true)
+	d.start("other", "strange", true)
+	for log, want := range map[string][2]bool{"log": {false, false}, "earlier": {true, false}, "strange": {true, true}} {
+		got := [2]bool{IsForeign(d.fs, d.path("data"), d.path(log)), HasForeignWrites(d.fs, d.path("data"), d.path(log))}
+		if got != want {
+			t.Errorf("%s is foreign, and has foreign writes: %v, want %v", log, got, want)
+		}
+	}
+}

@@ -126,7 +126,8 @@ func (w *world) live() {
 		}
 	}
 	for i, m := range w.machines {
-		if m.kill(); w.data[i] != nil {
+		m.kill()
+		if w.data[i] != nil {
 			w.start(i)
 			w.judgeFeed(m)
 		}
@@ -202,7 +203,7 @@ func (w *world) isEmpty(log int) bool {
 
 // isBusy reports whether a node runs on a log.
 func (w *world) isBusy(log int) bool {
-	return w.machines[0].run != nil && w.uses[0] == log || w.machines[1].run != nil && w.uses[1] == log
+	return (w.machines[0].run != nil && w.uses[0] == log) || (w.machines[1].run != nil && w.uses[1] == log)
 }
 
 const (
@@ -323,7 +324,8 @@ func (w *world) start(i int) {
 			m.kill()
 		}
 		err := m.start(w.logDir(w.uses[i]), immortal)
-		if w.note("%d starts on the log %d: %v", i, w.uses[i], err); err == nil {
+		w.note("%d starts on the log %d: %v", i, w.uses[i], err)
+		if err == nil {
 			w.judge(i)
 			return
 		}
@@ -387,7 +389,7 @@ func (w *world) judge(i int) {
 	own := sliceutil.Filter(keys, func(key int) bool {
 		return !slices.Contains(d.strays, key) || slices.Contains(d.last.keys[:least], key)
 	})
-	if len(own) < least || d.strays == nil && !slices.Equal(own, d.last.keys[:min(len(own), len(d.last.keys))]) {
+	if len(own) < least || (d.strays == nil && !slices.Equal(own, d.last.keys[:min(len(own), len(d.last.keys))])) {
 		w.t.Fatalf("the node has the keys %v, want at least %d of %v", keys, least, d.last.keys)
 	}
 	for _, log := range moved {

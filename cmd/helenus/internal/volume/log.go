@@ -45,7 +45,7 @@ func IsLink(name, dir string) bool {
 func ChosenLog(dir string) string {
 	log := beside(dir, logName)
 	_, noLink := os.Readlink(log)
-	if !slices.Contains(usual, dir) || !readMounts()[log] && (noLink != nil || linksInside(log)) {
+	if !slices.Contains(usual, dir) || (!readMounts()[log] && (noLink != nil || linksInside(log))) {
 		return ""
 	}
 	if logfolder.WasIn(vfs.OS{}, dir, log) || slices.Contains(logfolder.Linkers(log), dir) {
