@@ -179,7 +179,7 @@ packages: build ## build the wheel, the npm package and the jars in bin/packages
 	cd packaging && CGO_ENABLED=0 $(GO) run -trimpath ./local $(CURDIR)/$(BIN) ../bin/packages
 
 # A release has archives, debs, rpms, container images, the Helm chart, wheels, npm packages and jars, for all systems or for TARGETS.
-# The images need Debian's apt-get, or RELEASE_DEBS. The jars need Java and Maven.
+# The images need libdeflate-gzip, and Debian's apt-get or RELEASE_DEBS. The jars need Java and Maven.
 release: ## build a release in bin/release: TARGETS=linux/amd64
 	cd packaging && $(GO) run . $(abspath $(RELEASE)) $(TARGETS)
 

@@ -625,18 +625,19 @@ campaigns:
 
   - name: installs
     shows: Each file of a release installs and works as users would have it, and tools can run the images.
-    needs: Linux, root, dpkg, rpm, buildah, debootstrap, ip, Python 3, Node.js, Java, Maven, and micromamba or Gradle in GRADLE
+    needs: Linux, root, dpkg, rpm, buildah, debootstrap, libdeflate-gzip, ip, Python 3, Node.js, Java, Maven, and micromamba or Gradle in GRADLE
     takes: an hour
     schedule: nightly
-    apt: rpm buildah debootstrap debian-archive-keyring
+    apt: rpm buildah debootstrap debian-archive-keyring libdeflate-tools
     root: true
     make: release release-test
 
   - name: kubernetes
     shows: The chart, cass-operator's calls and Bitnami's pod work on a real control plane, with the image of the last commit.
-    needs: Linux, root, ip, and micromamba or Helm, kubectl, etcd and Kubernetes' servers in KUBE
+    needs: Linux, root, ip, libdeflate-gzip, and micromamba or Helm, kubectl, etcd and Kubernetes' servers in KUBE
     takes: half an hour
     schedule: nightly
+    apt: libdeflate-tools
     root: true
     env: EARLIER_CHART=${EARLIER_CHART:-d1c19746} # release 0.5.0, whose chart is upgraded
     run: |
