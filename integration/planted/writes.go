@@ -18,5 +18,5 @@ var writeBugs = []bug{
 	{"writes: timestamps are taken after the move", "planner/session/call.go", "k.takeTimestamp(st)", "", writeTests, "TestPipelinedWritesKeepTheirOrder"},
 	{"writes: list paths lack their node", "planner/exec/listpath.go", "st.author()", "0", writeTests, "TestTwoNodesAppendAtOnce"},
 	{"writes: a failed answer ends the connection", "cql/server/write.go", "c.abandon()", "c.Close()", writeTests, "TestWritesOutliveTheirClient"},
-	{"writes: a decided write is called overloaded", coordinator + "write.go", "(w.shared || w.decided)", "w.shared", "./internal/nodetests/sweep", "TestUnappliedMeansUnapplied"},
+	{"writes: a decided write is called overloaded", coordinator + "write.go", "(w.shared || w.decided)", "w.shared", coordinatorTests, "TestRefusalOfDecidedWrite"},
 }

@@ -166,7 +166,8 @@ func TestRoundAfterLoneDecision(t *testing.T) {
 		var got linearizable.Result
 		var err error
 		n.Step(linearizable.Step{Key: string(simring.IntBytes(key)), From: from, To: from + 1}, func(out linearizable.Result, e error) { got, err = out, e })
-		if r.World.Run(5 * time.Second); !got.Applied {
+		r.World.Run(5 * time.Second)
+		if !got.Applied {
 			t.Fatalf("the step from %d gives %+v, %v", from, got, err)
 		}
 	}
