@@ -93,6 +93,7 @@ func TestNewcomerWithCorrectedSeeds(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		first, newcomer := runContainer(t, 1, 1), runContainer(t, 2, 2)
 		first.fill()
+		newcomer.query(createKeyspace) // an unused node would join
 		newcomer.stop()
 		newcomer.start(2, 1)
 		first.serves(1, "caller 127.0.0.2")
@@ -128,6 +129,7 @@ func TestUnrelatedNodeAtSeedAddress(t *testing.T) {
 func TestSameSeedsTwoClusters(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		first := runContainer(t, 1, 1, 2)
+		first.query(createKeyspace) // an unused node would join
 		first.stop()
 		second := runContainer(t, 2, 1, 2)
 		second.fill()

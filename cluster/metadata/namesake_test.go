@@ -25,7 +25,7 @@ func (r *testRing) outsider(at netip.AddrPort, adjust ...func(*Options)) *node {
 // TestNamesakeSeed gives a node four seeds. Only the one that runs a cluster of the same name is reported, and only while it is a seed.
 func TestNamesakeSeed(t *testing.T) {
 	for seed := range simulator.Seeds(t, 4) {
-		r := formed(t, seed, 1+int(seed%2))
+		r := formed(t, seed, 2+int(seed%2)) // an unused lone node would join the other cluster
 		r.restart(0, func(o *Options) { o.Seeds = []netip.AddrPort{addr(1), addr(5), addr(6), {}} })
 		r.world.Run(3 * time.Second)
 		r.outsider(addr(5))

@@ -70,8 +70,8 @@ func hasUserTables(s *schema.Snapshot) bool {
 
 // rivalled returns the error for a node that founded a new cluster while the existing cluster of the same name did not answer.
 func (m *Machine) rivalled() error {
-	return fmt.Errorf("this node began a new cluster, but %q exists already, and its node %v looks for a member or seed here. This node had "+
-		"no rows when it was called. Set its folder %s aside, and start it with --seeds %v. If it has lost its earlier folder, add "+
+	return fmt.Errorf("this node began a new cluster, but %q exists already, and its node %v has called this one or is its seed. This node had "+
+		"no rows then. Set its folder %s aside, and start it with --seeds %v. If it has lost its earlier folder, add "+
 		"--replace-address %v, or the address that it had. To keep it as a cluster of its own, start it at another address. Rows in a folder "+
 		"that was set aside can be loaded with %s FOLDER",
 		m.opts.Self.Cluster, m.life.Rival, path.Clean(m.life.dir), m.life.Rival, m.place().Internode, loadCommand)
