@@ -268,6 +268,13 @@ campaigns:
     seeds: 200
     tests: [internal/nodetests/guardtest]
 
+  - name: logs
+    shows: A node whose operator moves, copies and mixes up commit log folders starts with every acknowledged write, or refuses to start.
+    takes: minutes
+    schedule: nightly
+    seeds: 300
+    tests: [internal/nodetests/logtest]
+
   - name: month
     shows: A hundred nodes in two data centers get through 30 short days, with one node always down and one always joining.
     takes: 15 minutes

@@ -142,7 +142,7 @@ func (w *week) emptyLog() {
 		w.wounded = true
 		n.noteDamage()
 	}
-	segments, err := filepath.Glob(filepath.Join(n.dir, "commitlog", "*"))
+	segments, err := filepath.Glob(filepath.Join(n.dir, "commitlog", "[^.]*"))
 	must(err)
 	for _, name := range segments {
 		must(os.RemoveAll(name))

@@ -17,7 +17,7 @@ var syncBugs = []bug{
 	{"syncs: an increment is answered at once", replicaFiles + "replica.go", "r.awaited(commit, ms)", "r.awaited(commit, nil)", sweepTests, eachKind},
 	{"syncs: a batch is answered at once", coordinator + "write.go", "l.endAfterSync()", "if l.w != nil { l.w.end(c.self, nil) }", sweepTests, eachKind},
 	{"syncs: a write with a view is answered at once", "storage/views.go", "\treturn commit, err\n}\n\nconst leftOutOfView", "\treturn Commit{}, err\n}\n\nconst leftOutOfView", sweepTests, eachKind},
-	{"syncs: a single node answers a transaction at once", "cluster/requests/transaction/alone.go", "return commit.Wait()", "_ = commit; return nil", sweepTests, eachKind},
+	{"syncs: a single node answers a transaction at once", "cluster/requests/transaction/alone.go", "return true, c.AwaitSync(v.pending.of(partitions), cl, cql.WriteCAS)", "return true, nil", sweepTests, eachKind},
 	{"syncs: the rows of a load are answered at once", "planner/session/execute.go", "case k.unsynced.Sync != nil:", "case k == nil:", bulkTests, "TestPowerCutKeepsLoadedRows"},
 	{"syncs: a change of the schema is answered at once", "storage/commitlog/journal.go",
 		"b, j.end)\n\tif err == nil {", "b, j.end)\n\tif j == nil {", sweepTests, "TestPowerCutKeepsSchemaChanges"},

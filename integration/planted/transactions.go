@@ -43,7 +43,7 @@ var transactionBugs = []bug{
 	{"transaction: a commit is not synced", transaction + "voter.go", "return cmp.Or(err, v.Engine.Sync())", "return cmp.Or(err)", transactionTests, histories},
 	{"transaction: a new replica does not inherit the votes", transaction + "inherit.go", "entries[0].merge(&other)", "_ = other", transactionTests, "TestTransactionsInMoves"},
 	{"transaction: its timestamp need not beat older rows", transaction + "voter.go", "r.demand(s, newest)", "_ = newest", instance, "TestTransactionsBeatTimestamps"},
-	{"transaction: a hold does not wait for those under way", transaction + "drain.go", "err = v.Drain(ctx, c)", "_ = ctx", instance, "TestHoldEndsTransactions"},
+	{"transaction: a hold does not wait for those under way", transaction + "drain.go", "err = v.drain(ctx, c, absent)", "_ = ctx", instance, "TestHoldEndsTransactions"},
 
 	{"decided: a transaction is proposed although no replica would take it", transaction + "attempt.go", ", x.c.CheckProposal(ms))", ")", replica, refusals},
 	{"decided: a conditional write is proposed although no replica would take it", coordinator + "cas.go", "c.CheckProposal(ms); err != nil", "c.CheckProposal(nil); err != nil", replica, refusals},

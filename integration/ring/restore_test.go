@@ -199,6 +199,7 @@ func TestMemberLosesFiles(t *testing.T) {
 	check("one")
 	fill("three", 3)
 	must(t, os.RemoveAll(r.Dir(2)+"/data/commitlog"))
+	must(t, os.WriteFile(r.Dir(2)+"/data/commitlog.lost", nil, 0o600))
 	must(t, r.Restart(2))
 	check("three")
 }
