@@ -30,8 +30,8 @@ type DumpOptions struct {
 }
 
 // Dump writes the SSTable as JSON, byte for byte like Cassandra's sstabledump. After an error the output is incomplete.
-// Unlike sstabledump, it does not fail on empty booleans, short tuples and index tables. Source:
-// org.apache.cassandra.tools.JsonTransformer.
+// Unlike sstabledump, it does not fail on empty booleans, short tuples and index tables, and it prints a duration of zero and a
+// timestamp before the year 1 so that they can be read back. Source: org.apache.cassandra.tools.JsonTransformer.
 func (r *Reader) Dump(w io.Writer, o DumpOptions) error {
 	d := &dumper{w: w, v: r.Self(), o: o, kind: "REGULAR"}
 	if r.order.partitioner == nil {

@@ -65,6 +65,8 @@ func TestGoldenDump(t *testing.T) {
 		}
 		// Deviation: Cassandra prints a duration of zero as an empty text.
 		want = bytes.ReplaceAll(want, []byte(`"c_duration", "value" : ""`), []byte(`"c_duration", "value" : "0s"`))
+		// Deviation: Cassandra leaves out the era, so it prints the earliest timestamp as a time far in the future.
+		want = bytes.ReplaceAll(want, []byte(`"+292275056-05-16 16:47:04.192Z"`), []byte("-9223372036854775808"))
 		if !bytes.Equal(got.Bytes(), want) {
 			if strings.Contains(g.dir, ".by_") {
 				t.Logf("%s: an index of a collection: %s", g, firstDifference(got.Bytes(), want))
