@@ -19,15 +19,14 @@ const (
 	Namespaces     Prerequisite = "user and network namespaces"
 	Addresses      Prerequisite = "loopback addresses besides 127.0.0.1"
 	Disk           Prerequisite = "a temporary folder or a cache folder on ext4 or XFS"
-	BirthTimes     Prerequisite = "Linux, and a temporary folder that records the birth of files"
 	Gofmt          Prerequisite = "gofmt and a shell"
 	PlainProgram   Prerequisite = "a program without build tags in HELENUS_BIN"
 	NoRaceDetector Prerequisite = "a build without the race detector, which distorts time and memory"
 )
 
-// optionalInCI lists what a run of CI may lack. Hosted runners give no root and not always huge pages or birth times, and CI also runs the tests
+// optionalInCI lists what a run of CI may lack. Hosted runners give no root and not always huge pages, and CI also runs the tests
 // of the race detector without it.
-var optionalInCI = []Prerequisite{Root, HugePages, BirthTimes, NoRaceDetector}
+var optionalInCI = []Prerequisite{Root, HugePages, NoRaceDetector}
 
 // The messages of skipped tests begin with one of these texts.
 const (
