@@ -187,15 +187,23 @@ func (f *faultyFile) Reserve(size int64) error {
 	return f.File.Reserve(size)
 }
 
-// Sync implements File.
+// Sync implements File. On a Mem, it does not cover the writes that arrive during the call of the hook.
 func (f *faultyFile) Sync() error {
-	if err := f.hook(OpSync, f.name); err != nil {
-		if m, ok := f.File.(*memFile); ok && errors.Is(err, ErrWriteback) {
-			m.node.forgetWrites()
+	m, inMemory := f.File.(*memFile)
+	if !inMemory {
+		if err := f.hook(OpSync, f.name); err != nil {
+			return err
 		}
-		return err
+		return f.File.Sync()
 	}
-	return f.File.Sync()
+	covered := m.node.beginSync()
+	err := f.hook(OpSync, f.name)
+	if err == nil {
+		m.node.endSync(covered)
+	} else if errors.Is(err, ErrWriteback) {
+		m.node.failSync()
+	}
+	return err
 }
 
 // Close implements io.Closer.

@@ -4,6 +4,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"path"
 	"slices"
@@ -20,11 +21,17 @@ import (
 // sector is the unit in which a power cut keeps or loses unsynced data, in bytes.
 const sector = 512
 
+// diskBlock is the unit that a disk with Mem.DestroysBlocks loses, in bytes.
+const diskBlock = 4096
+
 // Mem is a file system in memory. It tracks what was synced, so that CrashClone can return what a power cut could
 // leave.
 type Mem struct {
 	// Now, unless nil, is the clock for the times of files. Set it before the first use.
 	Now func() time.Time
+	// DestroysBlocks makes the disk a faulty one: a power cut zeroes the whole block in which a file's first unsynced write begins, with
+	// the synced bytes in it. Set it before the first use.
+	DestroysBlocks bool
 
 	mu    sync.Mutex // guards the rest
 	dirs  map[string]bool
@@ -63,12 +70,16 @@ type memNode struct {
 	room   int64         // reserved space, as the size to which the file can grow
 	synced []byte        // content at the last Sync
 	dirty  []memMutation // writes since then, in order
+	// changes counts all writes and truncations.
+	changes int
 }
 
 // memMutation is a write at the offset "off" of a file. If the field "data" is nil, it is a truncation to that offset instead.
 type memMutation struct {
 	off  int64
 	data []byte
+	// number is the value of memNode.changes before this change.
+	number int
 }
 
 // NewMem returns an empty file system in memory.
@@ -126,7 +137,7 @@ func (m *Mem) CrashClone(r *rand.Rand) *Mem {
 	for _, n := range slices.Sorted(maps.Keys(names)) {
 		f := names[n]
 		if clones[f] == nil {
-			clones[f] = f.crash(r)
+			clones[f] = f.crash(r, m.DestroysBlocks)
 		}
 		out.files[n], out.durable[n] = clones[f], clones[f]
 		out.makeDirs(path.Dir(n)) // a folder is never removed before its files
@@ -152,7 +163,7 @@ func (m *Mem) KillClone() *Mem {
 	clone := func(f *memNode) *memNode {
 		if _, ok := clones[f]; !ok {
 			f.mu.Lock()
-			clones[f] = &memNode{mod: f.mod, named: f.named, data: slices.Clone(f.data), room: f.room, synced: slices.Clone(f.synced), dirty: slices.Clone(f.dirty)}
+			clones[f] = &memNode{mod: f.mod, named: f.named, data: slices.Clone(f.data), room: f.room, synced: slices.Clone(f.synced), dirty: slices.Clone(f.dirty), changes: f.changes}
 			f.mu.Unlock()
 		}
 		return clones[f]
@@ -186,7 +197,7 @@ func apply(names map[string]*memNode, c nameChange) {
 	names[c.name] = c.node
 }
 
-func (f *memNode) crash(r *rand.Rand) *memNode {
+func (f *memNode) crash(r *rand.Rand, destroysBlock bool) *memNode {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	data := append([]byte(nil), f.synced...)
@@ -205,14 +216,11 @@ func (f *memNode) crash(r *rand.Rand) *memNode {
 			at = end
 		}
 	}
+	if destroysBlock && len(f.dirty) > 0 {
+		start := min(int(f.dirty[0].off)/diskBlock*diskBlock, len(data))
+		clear(data[start:min(start+diskBlock, len(data))])
+	}
 	return &memNode{mod: f.mod, named: f.named, data: data, synced: append([]byte(nil), data...)}
-}
-
-// forgetWrites makes the unsynced writes count as synced, although they are not on the disk.
-func (f *memNode) forgetWrites() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.dirty = slices.DeleteFunc(f.dirty, func(w memMutation) bool { return w.data != nil })
 }
 
 func resize(data []byte, size int64) []byte {
@@ -501,7 +509,7 @@ func (f *memFile) WriteAt(p []byte, off int64) (int, error) {
 	defer f.node.mu.Unlock()
 	f.node.mod = f.mem.now()
 	f.node.data = overwrite(f.node.data, off, p)
-	f.node.dirty = append(f.node.dirty, memMutation{off, append([]byte{}, p...)})
+	f.node.noteLocked(off, append([]byte{}, p...))
 	return len(p), nil
 }
 
@@ -517,7 +525,7 @@ func (f *memFile) Truncate(size int64) error {
 	f.node.mu.Lock()
 	defer f.node.mu.Unlock()
 	f.node.data, f.node.room = resize(f.node.data, size), 0
-	f.node.dirty = append(f.node.dirty, memMutation{size, nil})
+	f.node.noteLocked(size, nil)
 	return nil
 }
 
@@ -534,16 +542,7 @@ func (f *memFile) Reserve(size int64) error {
 
 // Sync implements File.
 func (f *memFile) Sync() error {
-	f.node.mu.Lock()
-	defer f.node.mu.Unlock()
-	for _, w := range f.node.dirty {
-		if w.data == nil {
-			f.node.synced = resize(f.node.synced, w.off)
-		} else {
-			f.node.synced = overwrite(f.node.synced, w.off, w.data)
-		}
-	}
-	f.node.dirty = nil
+	f.node.endSync(math.MaxInt)
 	return nil
 }
 
