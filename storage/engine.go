@@ -265,6 +265,7 @@ func (e *Engine) open(dir string) error {
 		SegmentSize: e.opts.usualSegment(), Mode: e.opts.Sync, Period: e.opts.SyncPeriod, Window: e.opts.GroupWindow,
 		MinSequence: reached, Released: released, InStep: e.opts.InStep,
 		Notify: func() { e.throttle.wrote(notify) }, NotifyBytes: int(notify), Failed: e.opts.LogFailed,
+		Padding: commitlog.Padding{Block: e.opts.RewrittenBlock, Body: notice.Padding, Least: notice.LeastPadding},
 	})
 	if e.opts.LogSpace == 0 {
 		e.opts.LogSpace = min(defaultLogSpace, max(e.opts.MemtableSpace, leastLogSpace))

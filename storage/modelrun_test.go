@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -48,6 +49,9 @@ func (w *world) options() Options {
 		o.FS = w.wrap(w.fs)
 	}
 	o.FS = w.withKeys(o.FS)
+	if encrypted, ok := o.FS.(*crypt.FS); ok {
+		o.RewrittenBlock = encrypted.RewrittenBlock
+	}
 	if w.v.options != nil {
 		w.v.options(&o)
 	}

@@ -126,6 +126,8 @@ type Options struct {
 	// Damaged is called when a read first finds a live SSTable damaged. LogFailed is called when the commit log fails for good. Both may
 	// be nil, and must not block.
 	Damaged, LogFailed func(error)
+	// RewrittenBlock is commitlog.Padding.Block. It must be set if FS can encrypt.
+	RewrittenBlock func() int
 	// Folder holds the format version of the engine's folder. If it is nil, the engine opens the folder and reads the version itself.
 	Folder *format.Folder
 	// Compatibility chooses the version of new SSTables.

@@ -70,7 +70,7 @@ func changedTables(e *storage.Engine, o *Options, last *manifest.Run, stats *sto
 // openStorage opens the storage engine and replays its commit log. The parameter "last" describes the node's previous run, or is nil.
 func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (stats storage.Stats, err error) {
 	o := n.opts.Storage
-	o.Scheduler = n.scheduler
+	o.Scheduler, o.RewrittenBlock = n.scheduler, n.opts.Encryption.RewrittenBlock
 	o.Partitioner, o.FS, o.Folder, o.HostID, o.Log = n.opts.Partitioner, n.opts.FS, n.folder, &n.self.ID, n.opts.Log
 	o.Compaction.PurgeLimit, o.Compaction.Bootstrapping = n.retention.PurgeLimit, n.view.Joining
 	o.Compaction.Now, o.Compaction.Latest = n.clock.Earliest, n.clock.Latest

@@ -113,7 +113,7 @@ func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 	case <-ctx.Done():
 		return false
 	}
-	if a.log.LastSequence() > a.cutAt {
+	if a.log.LastAppended() > a.cutAt {
 		if a.since.IsZero() {
 			a.since = time.Now()
 		}

@@ -74,6 +74,8 @@ type Options struct {
 	NotifyBytes int
 	// Failed, unless nil, is called once when the log fails for good. It must not call the log.
 	Failed func(error)
+	// Padding keeps the appends during a sync out of the blocks that the sync writes.
+	Padding Padding
 }
 
 func (o Options) withDefaults() Options {
@@ -109,8 +111,10 @@ type Log struct {
 	durable uint64
 	// unnoticed counts the bytes since the last call of Notify.
 	unnoticed int
-	// synced is the offset up to which the current segment is on disk.
-	synced int
+	// synced is the offset up to which the current segment is on disk, and syncing the one up to which it will be after the running sync.
+	synced, syncing int
+	// padded is the sequence number of the last record of padding, or 0.
+	padded uint64
 	sums   summer
 	// This list holds the records that wait to be written, in order.
 	parts []part

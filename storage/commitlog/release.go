@@ -20,7 +20,7 @@ func (l *Log) rollLocked() {
 	}
 	l.segment = l.idAfter(l.segment)
 	l.open, l.cut = true, false
-	l.first, l.pos, l.synced = l.seq, segmentHeader, segmentHeader
+	l.first, l.pos, l.synced, l.syncing = l.seq, segmentHeader, segmentHeader, segmentHeader
 }
 
 // Roll durably begins a segment without records, so that all records can be released. Its header keeps the next sequence number.

@@ -112,7 +112,10 @@ func (l *Log) write(sync bool) error {
 	l.mu.Lock()
 	before, point := l.taken, l.point
 	if sync {
-		l.taken, l.asked, l.wanted = l.seq, false, false
+		if l.padLocked() {
+			before++ // no writer stands behind that record
+		}
+		l.taken, l.syncing, l.asked, l.wanted = l.seq, l.pos, false, false
 		l.begun, l.point = point, l.newSyncPoint()
 	}
 	l.mu.Unlock()
@@ -283,7 +286,7 @@ func (l *Log) sync() error {
 	defer l.mu.Unlock()
 	l.durable = f.segment
 	if f.segment == l.segment {
-		l.synced = f.end
+		l.synced = l.syncing
 	}
 	return nil
 }

@@ -48,6 +48,15 @@ func (f *FS) Keys() *Keyring {
 	return f.keys.Load()
 }
 
+// RewrittenBlock returns the number of plain bytes in a block that each append to it encrypts anew, or 0 if no file is encrypted. The receiver
+// may be nil.
+func (f *FS) RewrittenBlock() int {
+	if f.Keys() == nil {
+		return 0
+	}
+	return int(sectors.payload())
+}
+
 // SetKeys replaces the keys. They must open all files that are in use, which Survey can check. They may be nil if no file is encrypted.
 func (f *FS) SetKeys(keys *Keyring) { f.keys.Store(keys) }
 

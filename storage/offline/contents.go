@@ -80,7 +80,7 @@ func OutrunsManifest(fsys vfs.FS, root, dir string) bool {
 	later := false
 	_, err = log.ReplayInto(func(size int) []byte { return make([]byte, size) }, func(r commitlog.Record) error {
 		// The archiver closes a segment by a record without mutations, also after the last flush.
-		later = later || (r.Sequence > reached && len(r.Body) > 1)
+		later = later || (r.Sequence > reached && len(r.Body) > 1 && !notice.IsPadding(r.Body))
 		return nil
 	})
 	return later || err != nil

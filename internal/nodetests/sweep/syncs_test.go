@@ -109,6 +109,26 @@ func cutAfterEachKind(r *syncRig) {
 	}
 }
 
+// TestPowerCutAfterWriteDuringSync lets a read pass a second write to an encrypted log while the first write is being synced.
+func TestPowerCutAfterWriteDuringSync(t *testing.T) {
+	onSyncRigs(t, []int{1}, func(c *config.Config) { c.Keys = []keysource.Source{firstKey} }, func(r *syncRig) {
+		for k := range 6 {
+			r.do(cql.One, "INSERT INTO lone.t (k) VALUES (0)") // a start has syncs of its own
+			for i, text := range []string{"INSERT INTO lone.t (k) VALUES (1)", "SELECT k FROM lone.t"} {
+				conn, err := client.Dial(harness.Context(r.t), r.nodes[0].native.Load().String(), client.Options{})
+				r.must(err)
+				r.t.Cleanup(conn.Close)
+				time.AfterFunc(time.Duration(i+1)*syncTime/4, func() { _, _ = conn.Query(text) }) // the power cut may come first
+			}
+			r.do(cql.One, fmt.Sprintf("INSERT INTO ks.t (k) VALUES (%d)", k))
+			r.cutPower(uint64(k))
+			if got := len(r.do(cql.One, "SELECT k FROM ks.t").Rows); got != k+1 {
+				r.t.Fatalf("%d of %d rows are left", got, k+1)
+			}
+		}
+	})
+}
+
 // TestPowerCutKeepsSchemaChanges cuts the power of all nodes at the moment at which a change of the schema is answered.
 func TestPowerCutKeepsSchemaChanges(t *testing.T) {
 	onSyncRigs(t, []int{1, 3}, nil, func(r *syncRig) {
