@@ -1,11 +1,15 @@
 package storage
 
 import (
+	"bytes"
 	"errors"
+	"log/slog"
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -56,5 +60,25 @@ func TestManifestLosesTruncation(t *testing.T) {
 			}
 			kill(func() {})
 		}
+	}
+}
+
+// TestDiskThatDestroysBlocks has the disk that the manual rules out. It loses acknowledged writes, and the warning must not deny that.
+func TestDiskThatDestroysBlocks(t *testing.T) {
+	const acknowledged = 100
+	table, mem := kvTable("a"), vfs.NewMem()
+	mem.DestroysBlocks = true
+	e, _ := mustOpen(t, "/d", Options{FS: mem, Sync: SyncBatch}, table)
+	for k := range acknowledged {
+		mustApply(t, e, kv(table, k, 1, 1, 1))
+	}
+	_, err := e.Apply([]request.Mutation{kv(table, acknowledged, 1, 1, 1)})
+	errorsOf(t, errors.Join(err, e.FlushLog()))
+	left := mem.CrashClone(harness.Rand(1))
+	var log bytes.Buffer
+	e, stats := mustOpen(t, "/d", Options{FS: left, Log: slog.New(slog.NewTextHandler(&log, nil))}, table)
+	errorsOf(t, e.Close())
+	if stats.Mutations >= acknowledged || !strings.Contains(log.String(), "Their number is unknown") {
+		t.Errorf("%d writes are left, and the log says: %s", stats.Mutations, &log)
 	}
 }

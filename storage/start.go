@@ -1,8 +1,6 @@
 package storage
 
 import (
-	"log/slog"
-
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -145,8 +143,8 @@ func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
 	stats.Segments, stats.Records, stats.TornBytes = ls.Segments, ls.Records, ls.TornBytes
 	if ls.TornBytes > 0 {
 		e.counterIDs.ForgetAll()
-		e.opts.Log.WarnContext(event.Strikes(event.CommitLog, nil), "The commit log ends in bytes that cannot be read, as a crash or a bad block leaves them. The writes in them are lost here",
-			slog.Int("bytes", ls.TornBytes))
+		e.opts.Log.WarnContext(event.Strikes(event.CommitLog, nil), "The commit log ends in bytes that cannot be read, and all writes from there on are lost here. "+
+			"Their number is unknown. A crash takes only writes that were not synced, but a bad block also takes synced ones")
 	}
 	stats.Unknown, stats.Truncated, stats.Mutations = r.unknown, r.truncated, int(r.mutations.Load())
 	return err
