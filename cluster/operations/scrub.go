@@ -14,4 +14,6 @@ type GivenUp struct {
 	Partitions map[string]int `json:"partitions,omitempty"`
 	// Ranges lists the token ranges with lost rows that have no other replica, each as "(START,END]".
 	Ranges []string `json:"ranges,omitempty"`
+	// Harm is set by a dry run if the scrub needs --skip-corrupted. It gives the reason as a clause, and then advice.
+	Harm string `json:"harm,omitempty"`
 }

@@ -85,6 +85,32 @@ func TestOfflineTools(t *testing.T) {
 	}
 }
 
+// TestOfflineScrubRevivesNoRowsUnasked damages an SSTable with a deletion. In the table "older", that deletion hides nothing.
+func TestOfflineScrubRevivesNoRowsUnasked(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	data := t.TempDir()
+	o := operate(t, data)
+	const insert, remove = "INSERT INTO ks.%s (k) VALUES (1)", "DELETE FROM ks.%s WHERE k = 1"
+	for table, statements := range map[string][]string{"older": {remove, insert}, "newer": {insert, remove}} {
+		o.query("CREATE TABLE ks." + table + " (k int PRIMARY KEY)")
+		for _, text := range statements {
+			o.query(fmt.Sprintf(text, table))
+			o.tool("flush")
+		}
+	}
+	o.stop(t)
+	for _, pattern := range []string{"older-*/nb-1-*Data.db", "newer-*/nb-2-*Data.db"} {
+		files, err := filepath.Glob(filepath.Join(data, "ks", pattern))
+		must(t, err)
+		flipBit(t, files[0])
+	}
+	scrub := func(line string) []string { return append(strings.Fields("sstable scrub "+line), "--data-dir", data) }
+	mustMatch(t, succeed(t, scrub("ks older")...), "1 damaged partitions left out")
+	fails(t, "deleted rows could come back", scrub("ks newer")...)
+	mustMatch(t, succeed(t, scrub("-s ks newer")...), "1 damaged partitions left out")
+}
+
 // TestPartitions compares with the output of sstablepartitions of Cassandra 5.0.6.
 func TestPartitions(t *testing.T) {
 	harness.Tier2(t)

@@ -248,7 +248,7 @@ type Damage struct {
 	Lost int
 	// Ranges are token ranges that contain those partitions.
 	Ranges []token.Range
-	// Revives says that the lost partitions may hold deletions of rows in other SSTables. Only Examine sets it.
+	// Revives says that the lost partitions may hold deletions of rows in other SSTables. Scrub and Salvage do not set it.
 	Revives bool
 }
 

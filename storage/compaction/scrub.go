@@ -28,17 +28,22 @@ func (m *Manager) Salvage(ctx context.Context, table schema.UUID) ([]Damage, err
 // Lossless reports whether Salvage would keep all rows of a table. That is the case, for example, if only the index of an SSTable is
 // damaged.
 func (m *Manager) Lossless(ctx context.Context, table schema.UUID) (bool, error) {
-	found, err := m.examine(ctx, table, func(l Live) bool { return m.isDamagedLocked(table, l) })
+	found, err := m.examine(ctx, table, func(l Live, _ bool) bool { return m.isDamagedLocked(table, l) })
 	return err == nil && len(found) == 0, err
 }
 
 // Examine returns what Scrub would lose, and rewrites nothing.
 func (m *Manager) Examine(ctx context.Context, table schema.UUID) ([]Damage, error) {
-	return m.examine(ctx, table, func(l Live) bool { return l.Projection != nil })
+	return m.examine(ctx, table, func(Live, bool) bool { return true })
 }
 
-// examine reads the SSTables that the callback selects. The callback runs under the manager's mutex.
-func (m *Manager) examine(ctx context.Context, table schema.UUID, selected func(Live) bool) (found []Damage, err error) {
+// ExamineDeletions is like Examine, but reads only the SSTables whose loss could bring deleted rows back.
+func (m *Manager) ExamineDeletions(ctx context.Context, table schema.UUID) ([]Damage, error) {
+	return m.examine(ctx, table, func(_ Live, hides bool) bool { return hides })
+}
+
+// examine reads the SSTables that the callback selects. The callback also gets the result of MayHideRows, and runs under the manager's mutex.
+func (m *Manager) examine(ctx context.Context, table schema.UUID, selected func(l Live, hides bool) bool) (found []Damage, err error) {
 	m.mu.Lock()
 	st := m.stores[table]
 	if st == nil {
@@ -47,7 +52,14 @@ func (m *Manager) examine(ctx context.Context, table schema.UUID, selected func(
 	}
 	moment := st.Acquire()
 	defer moment.Release()
-	list := sliceutil.Filter(moment.Tables(), selected)
+	var all []*sstable.Stats
+	for _, l := range moment.Tables() {
+		if l.Reader != nil {
+			all = append(all, &l.Reader.Statistics().Stats)
+		}
+	}
+	hides := func(l Live) bool { return MayHideRows(&l.Reader.Statistics().Stats, all) }
+	list := sliceutil.Filter(moment.Tables(), func(l Live) bool { return l.Projection != nil && selected(l, hides(l)) })
 	m.mu.Unlock()
 	for _, l := range list {
 		f, err := m.probe(ctx, row.NewLayout(l.Projection.Table()), l)
@@ -55,17 +67,17 @@ func (m *Manager) examine(ctx context.Context, table schema.UUID, selected func(
 			return nil, err
 		}
 		if f.Lost > 0 {
-			found = append(found, Damage{ID: l.ID, Lost: f.Lost, Ranges: f.Ranges, Revives: mayHideRows(l, moment.Tables())})
+			found = append(found, Damage{ID: l.ID, Lost: f.Lost, Ranges: f.Ranges, Revives: hides(l)})
 		}
 	}
 	return found, nil
 }
 
-// mayHideRows reports whether an SSTable has deletions or TTLs, and one of the others has data that are no newer.
-func mayHideRows(l Live, all []Live) bool {
-	own := &l.Reader.Statistics().Stats
-	return own.MinLocal != row.NoLocal && slices.ContainsFunc(all, func(other Live) bool {
-		return other.ID != l.ID && other.Reader != nil && other.Reader.Statistics().Stats.MinTimestamp <= own.MaxTimestamp
+// MayHideRows reports whether an SSTable has deletions or TTLs, and another one of its table has data that are no newer. The list has the
+// statistics of all SSTables, and may include the pointer "own".
+func MayHideRows(own *sstable.Stats, all []*sstable.Stats) bool {
+	return own.MinLocal != row.NoLocal && slices.ContainsFunc(all, func(other *sstable.Stats) bool {
+		return other != own && other.MinTimestamp <= own.MaxTimestamp
 	})
 }
 
@@ -91,6 +103,24 @@ func (m *Manager) Damaged() (out []*schema.Table) {
 		moment.Release()
 	}
 	return out
+}
+
+// DamagedSSTables returns the sorted ids of the live SSTables that are known to be damaged, by their table or index.
+func (m *Manager) DamagedSSTables() map[schema.UUID][]string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	all := map[schema.UUID][]string{}
+	for id, st := range m.stores {
+		moment := st.Acquire()
+		for _, l := range moment.Tables() {
+			if m.isDamagedLocked(id, l) {
+				all[id] = append(all[id], l.ID)
+			}
+		}
+		moment.Release()
+		slices.Sort(all[id])
+	}
+	return all
 }
 
 // isDamagedLocked reports whether an SSTable is known to be damaged. An SSTable does not count as damaged if it is unreadable merely

@@ -150,24 +150,48 @@ func (o *Folder) Snapshot(tag string, tables []manifest.Written) error {
 	return errors.Join(m.Write(o.fs, dir), o.fs.SyncDir(path.Dir(dir)), o.fs.SyncDir(o.Dir))
 }
 
-// Scrub rewrites an SSTable without its damaged partitions, and returns the number of those partitions. If the parameter "intact" is true,
-// Scrub fails instead of dropping any partition.
-func (o *Folder) Scrub(ctx context.Context, w manifest.Written, intact bool) (lost int, err error) {
+// Scrub rewrites an SSTable without its damaged partitions, and returns the number of those partitions. Unless the parameter "harmful" allows
+// it, Scrub fails instead of dropping counters, or deletions that other SSTables need.
+func (o *Folder) Scrub(ctx context.Context, w manifest.Written, harmful bool) (lost int, err error) {
 	_, err = o.rewrite(ctx, w, math.MaxInt64, func(p *sstable.Projection) (row.Source, error) {
 		layout := row.NewLayout(o.Table)
 		found, err := compaction.FindDamage(layout, p, func(int64) error { return ctx.Err() })
 		if err != nil {
 			return nil, err
 		}
-		if lost = found.Lost; lost > 0 && intact {
+		lost = found.Lost
+		switch {
+		case lost == 0:
+		case !harmful && o.Table.Counter:
 			return nil, fmt.Errorf("%d partitions are damaged", lost)
-		}
-		if lost > 0 {
+		case !harmful && o.mayHideRows(w.Descriptor):
+			return nil, fmt.Errorf("%d partitions are damaged and may hold deletions or TTLs, so deleted rows could come back from older SSTables", lost)
+		default:
 			counterid.Open(counterid.Options{FS: o.fs, Dir: o.root.Dir, Log: slog.New(slog.DiscardHandler)}).Forget(o.Table.ID)
 		}
 		return merge.Sources(layout, found.Sources()), nil
 	})
 	return lost, err
+}
+
+// mayHideRows reports whether deleted rows could come back from the other live SSTables if a part of the given one is lost. It passes over
+// SSTables that cannot be opened, because no rows come back from them.
+func (o *Folder) mayHideRows(d sstable.Descriptor) bool {
+	var own *sstable.Stats
+	var all []*sstable.Stats
+	for _, w := range o.Live() {
+		r, err := o.Open(w.Descriptor)
+		if err != nil {
+			continue
+		}
+		stats := r.Statistics().Stats
+		r.Close()
+		all = append(all, &stats)
+		if w.Descriptor == d {
+			own = &stats
+		}
+	}
+	return own != nil && compaction.MayHideRows(own, all)
 }
 
 // Split replaces an SSTable with several SSTables of about the given size in bytes, and returns how many it has written. It does not split

@@ -45,6 +45,9 @@ func (ops *Service) Scrub(ctx context.Context, a operations.ScrubArguments, tabl
 			return nil, err
 		}
 		if g := ops.givenUp(t, known[i], found); len(g.Partitions)+len(g.Ranges) > 0 {
+			if a.DryRun {
+				g.Harm = ops.harm(t, found)
+			}
 			all = append(all, g)
 		}
 	}
@@ -83,26 +86,38 @@ func (ops *Service) scrubIndex(ctx context.Context, m *compaction.Manager, entri
 // would go on from zero, and the deleted rows would come back. What has other replicas is fetched again.
 func (ops *Service) refuseHarm(ctx context.Context, m *compaction.Manager, a operations.ScrubArguments, tables []*schema.Table) error {
 	for _, t := range tables {
-		if a.SkipCorrupted || len(ops.opts.Salvager.Alone(t)) == 0 {
+		if a.SkipCorrupted || t.View != nil || len(ops.opts.Salvager.Alone(t)) == 0 {
 			continue
 		}
-		found, err := m.Examine(ctx, t.ID)
+		examine := m.ExamineDeletions
+		if t.Counter {
+			examine = m.Examine
+		}
+		found, err := examine(ctx, t.ID)
 		if err = ops.opts.Store.UnlessGone(t, err); err != nil {
 			return err
 		}
-		for _, d := range found {
-			switch {
-			case len(ops.givenUp(t, nil, []compaction.Damage{d}).Ranges) == 0:
-			case t.Counter:
-				return operations.Failed("Nothing was scrubbed, because the SSTable %s of %s.%s has damaged partitions of counters, whose counts would be lost. "+
-					"To give them up, run nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
-			case d.Revives && t.View == nil:
-				return operations.Failed("Nothing was scrubbed, because the damaged SSTable %s of %s.%s holds deletions or TTLs, so deleted rows could come back "+
-					"from older SSTables. Restore the table from a backup, or accept that with nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
-			}
+		if harm := ops.harm(t, found); harm != "" {
+			return operations.Failed("Nothing was scrubbed, because %s", harm)
 		}
 	}
 	return nil
+}
+
+// harm says why the examined damage of a table is given up only with --skip-corrupted, and what to do. It returns "" if no flag is needed.
+func (ops *Service) harm(t *schema.Table, found []compaction.Damage) string {
+	for _, d := range found {
+		switch {
+		case len(ops.givenUp(t, nil, []compaction.Damage{d}).Ranges) == 0:
+		case t.Counter:
+			return fmt.Sprintf("the SSTable %s of %s.%s has damaged partitions of counters, whose counts would be lost. "+
+				"To give them up, run nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
+		case d.Revives && t.View == nil:
+			return fmt.Sprintf("the damaged SSTable %s of %s.%s holds deletions or TTLs, so deleted rows could come back "+
+				"from older SSTables. Restore the table from a backup, or accept that with nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
+		}
+	}
+	return ""
 }
 
 // beginScrub does what need not wait for the rewrite, which can take hours. It gives up the rows that are already known to be lost and that

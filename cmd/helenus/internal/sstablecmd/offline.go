@@ -149,7 +149,7 @@ func scrubCommand() *cobra.Command {
 		}
 		return err
 	})
-	cmd.Flags().BoolVarP(&skip, "skip-corrupted", "s", false, "also give up damaged counters, and whole SSTables that cannot be opened")
+	cmd.Flags().BoolVarP(&skip, "skip-corrupted", "s", false, "also give up damaged counters and deletions, and whole SSTables that cannot be opened")
 	return cmd
 }
 
@@ -158,7 +158,7 @@ func (o *toolRun) scrub(ctx context.Context, w manifest.Written, skip bool) erro
 	unreadable, lost := errors.Is(err, sstable.ErrCorrupt) || errors.Is(err, fs.ErrNotExist), 0
 	if err == nil {
 		r.Close()
-		lost, err = o.Scrub(ctx, w, o.Table.Counter && !skip)
+		lost, err = o.Scrub(ctx, w, skip)
 	}
 	switch {
 	case unreadable && skip:
