@@ -58,6 +58,11 @@ var (
 		Name: "arrivals.json", Limit: 1 << 30, policy: forget,
 		effect: "The next scheduled repair compares all data.",
 	})
+	// DamagedSSTables lists the live SSTables in which the node has found damage.
+	DamagedSSTables = declare(File{
+		Name: "damaged.json", Limit: 16 << 20, seal: alwaysSealed, policy: forget,
+		effect: "`nodetool checkup` names a damaged SSTable only after the node has read it again.",
+	})
 	// CounterIDs has the ids under which the node leads counter increments.
 	CounterIDs = declare(File{
 		Name: "counter-ids.json", Limit: 1 << 30, seal: alwaysSealed, policy: forget,

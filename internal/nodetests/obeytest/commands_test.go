@@ -1,10 +1,12 @@
 package obeytest
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -66,11 +68,18 @@ func TestScrubRevivesNoRowsUnasked(t *testing.T) {
 		r.says("flush ks", true)
 		r.fill("older", 0, 10)
 		r.spoil(r.dataFiles(0, r.folder("older"))[0])
+		if out, _ := r.TryTool(0, "scrub --dry-run ks older"); !strings.Contains(out, "Would give up") || strings.Contains(out, "come back") {
+			r.T.Errorf("the dry run says: %s", out)
+		}
 		r.says("scrub ks older", true, "Given up")
 
 		name := r.spoil(r.dataFiles(0, r.folder("newer"))[1])
 		r.says("verify -f ks newer", false, name)
 		r.says("checkup", false, "damaged SSTables of ks.newer")
+		synctest.Wait() // the node records the damage in the background
+		r.must(errors.Join(r.Nodes[0].Kill(), r.Revive(harness.Context(r.T), r.Nodes[0])))
+		r.says("checkup", false, "damaged SSTables of ks.newer")
+		r.says("scrub --dry-run ks newer", true, name, "deleted rows could come back")
 		r.says("scrub ks newer", false, name, "deleted rows could come back")
 		r.says("scrub -s ks newer", true, "Given up")
 		if out, _ := r.TryTool(0, "checkup"); strings.Contains(out, "damaged SSTables") {

@@ -229,6 +229,7 @@ func (rf *Service) fetchTableEvents(ctx context.Context) (heard []tableevents.Re
 
 // StartRefills begins to replace damaged SSTables and to fetch lost rows.
 func (rf *Service) StartRefills() {
+	rf.opts.Salvager.recall(rf.opts.Engine)
 	rf.opts.Life.Go(func() { rf.Filler.Run(rf.opts.Life) })
 	rf.opts.Life.Go(func() { rf.opts.Salvager.run(rf.opts.Life, rf.opts.Engine) })
 	if rf.opts.Peers == nil {

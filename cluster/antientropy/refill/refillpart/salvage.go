@@ -3,7 +3,9 @@ package refillpart
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
 
@@ -41,6 +43,17 @@ func (s *Salvager) Damaged(err error) {
 	wake.Up(s.found)
 }
 
+// recall takes up the damage that the node has found before its restart.
+func (s *Salvager) recall(e *storage.Engine) {
+	if !e.RecallDamage() {
+		return
+	}
+	if names := sortedNames(e.Damaged()); len(names) > 0 {
+		s.Damaged(fmt.Errorf("an earlier run has found damage in %s", strings.Join(names, ", ")))
+	}
+	wake.Up(s.found) // an outdated record must go too
+}
+
 // run replaces damaged SSTables whenever one is found, and retries after failures, until ctx ends.
 func (s *Salvager) run(ctx context.Context, e *storage.Engine) {
 	var again <-chan time.Time
@@ -56,6 +69,7 @@ func (s *Salvager) run(ctx context.Context, e *storage.Engine) {
 		case <-ctx.Done():
 			return
 		}
+		_ = e.SaveDamage() // the next round tries again
 		if s.opts.Cluster.HasPeers() || !hopeless {
 			err := s.Salvage(ctx, e)
 			if hopeless = err == nil; err != nil && ctx.Err() == nil {
@@ -63,6 +77,7 @@ func (s *Salvager) run(ctx context.Context, e *storage.Engine) {
 			}
 		}
 		if len(e.Damaged()) == 0 {
+			_ = e.SaveDamage() // a record of SSTables that are gone does no harm
 			event.Event{Kind: event.Well, Subject: event.SSTables, Text: "No damaged SSTable is left"}.Note(s.opts.Log)
 			again = nil
 			pause.Reset()
