@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -30,6 +31,8 @@ type Node struct {
 	Cluster string
 	// Partitioner is the cluster's partitioner. It is nil if Self is nil.
 	Partitioner token.Partitioner
+	// lastRun is the node's last sign of life, or zero if that is unknown. Only ReadCluster sets it.
+	lastRun time.Time
 }
 
 // Cluster is what was found in the folders of several Cassandra nodes.
@@ -60,6 +63,7 @@ func ReadCluster(ctx context.Context, fsys vfs.FS, nodes [][]string, o Options) 
 		}
 		n, err := readNode(ctx, fsys, dirs[0], folders)
 		if err == nil {
+			n.lastRun = lastRun(fsys, folders)
 			err = c.add(n)
 		}
 		if err != nil {

@@ -22,6 +22,8 @@ type MigrateOptions struct {
 	RestoreOptions
 	// CompareOnly makes Migrate compare the rows without copying any.
 	CompareOnly bool
+	// Force takes the folder of a node that was down for so long that deleted rows may come back.
+	Force bool
 }
 
 // Migrate restores the data folders of a Cassandra cluster, whose schema is s, as if they were a backup. Then it compares each node's rows
@@ -29,7 +31,7 @@ type MigrateOptions struct {
 func Migrate(ctx context.Context, c *Cluster, from *foreign.Cluster, s *schema.Snapshot, o MigrateOptions) error {
 	r := &restorer{RestoreOptions: o.RestoreOptions, cluster: c, readOnly: o.CompareOnly}
 	r.Merge, r.occupied = o.CompareOnly, "truncate or drop it. If an earlier call has copied everything, give --compare-only"
-	warnings, err := r.describe(from, s)
+	warnings, err := r.describe(from, s, o.Force || o.CompareOnly)
 	var changes []schema.Change
 	if err == nil {
 		changes, err = r.check(ctx)
@@ -58,8 +60,9 @@ func Migrate(ctx context.Context, c *Cluster, from *foreign.Cluster, s *schema.S
 	return r.compare(ctx, tables)
 }
 
-// describe builds a backup manifest for the Cassandra data folders, and returns warnings about them for the operator.
-func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings []string, err error) {
+// describe builds a backup manifest for the Cassandra data folders, and returns warnings about them for the operator. Unless
+// "anyAge" is set, it refuses an outdated folder.
+func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot, anyAge bool) (warnings []string, err error) {
 	m := &Manifest{Partitioner: r.cluster.layout().Partitioner, Spans: map[schema.UUID]map[string][]operations.Span{}}
 	r.manifest = m
 	m.Schema = sliceutil.Append(m.Schema, s.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
@@ -69,6 +72,9 @@ func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings
 		return nil, err
 	}
 	if warnings, err = from.CheckCoverage(keyspaces, r.Partial); err != nil {
+		return nil, err
+	}
+	if err := from.CheckCurrent(keyspaces); err != nil && !anyAge {
 		return nil, err
 	}
 	id := sha256.New()

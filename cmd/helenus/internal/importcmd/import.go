@@ -33,7 +33,7 @@ import (
 // These texts describe flags that several commands have.
 const (
 	SkipUnsupportedHelp = "leave out what Helenus does not have: functions outside of its subset of Java, triggers, custom indexes, SSTables that it cannot place"
-	PartialHelp         = "go on although the folders lack all replicas of some rows"
+	PartialHelp         = "go on although the folders lack a table, or most replicas of some rows"
 )
 
 // Command imports a Cassandra node's data into the folder of a stopped node.

@@ -46,6 +46,7 @@ func Command() *cobra.Command {
 	fs.BoolVar(&o.NoRoles, "no-roles", false, cli.NoRolesHelp)
 	cmd.MarkFlagsMutuallyExclusive("roles", "no-roles")
 	fs.BoolVar(&o.Partial, "partial", false, importcmd.PartialHelp)
+	fs.BoolVar(&o.Force, "force", false, "also take the folder of a node that was down for longer than gc_grace_seconds, although deleted rows can come back")
 	fs.StringToIntVar(&o.Replication, "replication", nil, "replicas of the keyspaces that are created, DC=N,... (default: as in Cassandra)")
 	fs.BoolVar(&reading.Skip, "skip-unsupported", false, importcmd.SkipUnsupportedHelp)
 	fs.BoolVar(&reading.IgnoreLog, "ignore-commitlog", false, "ignore commit logs that hold writes")
