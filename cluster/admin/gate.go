@@ -21,7 +21,7 @@ const UpgradeTLS = "TLS/1.2"
 var monitorPaths = []string{"/metrics", "/health", "/ready"}
 
 // Guests holds the rules that Cassandra's settings for JMX make for callers. Each function reports whether it admits a user and a
-// password, which may be empty. A caller that it does not admit can still log in as a superuser. The zero value has no effect.
+// password, which may be empty. The zero value has no effect.
 type Guests struct {
 	// Remote, unless nil, lets other machines call.
 	Remote func(user, password string) bool
@@ -29,6 +29,8 @@ type Guests struct {
 	RemoteAt netip.Addr
 	// Local, unless nil, makes the users of this machine log in for all verbs. Root and the node's user still need no login.
 	Local func(user, password string) bool
+	// Exclusive keeps a caller whom Remote or Local does not admit from logging in as a superuser.
+	Exclusive bool
 }
 
 // mayCallAt reports whether other machines may call at an address of this machine.
@@ -120,6 +122,9 @@ func (s *Server) admit(r *http.Request, o origin) (loggedIn string, status int, 
 		if guests.Remote(role, password) {
 			return role, 0, nil
 		}
+		if guests.Exclusive {
+			return "", http.StatusUnauthorized, errors.New("the admin endpoint requires a login of jmxremote.password from other machines: give it with -u and -pw")
+		}
 		need = "the admin endpoint requires a login from other machines: give it with -u and -pw"
 	} else {
 		if err := checkLocal(r, from); err != nil && !o.isRelayed() {
@@ -136,6 +141,9 @@ func (s *Server) admit(r *http.Request, o origin) (loggedIn string, status int, 
 				return role, 0, nil
 			}
 			need = "JMX asks for a login: run nodetool on the node's machine as root or as the node's user, or give a login with -u and -pw"
+			if guests.Exclusive {
+				return "", http.StatusUnauthorized, errors.New(need)
+			}
 		}
 	}
 	if s.opts.Login == nil || role == "" {

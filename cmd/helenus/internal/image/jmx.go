@@ -50,6 +50,11 @@ func readJMX(properties []string) jmx {
 // byJVM reports whether the JVM serves JMX. Cassandra then starts no server of its own.
 func (j jmx) byJVM() bool { return j.values[jvmJMX+"port"] != "" }
 
+// takesRoles reports whether the callers of JMX log in with the roles of the database.
+func (j jmx) takesRoles() bool {
+	return !j.byJVM() && j.values["cassandra.jmx.remote.login.config"] == "CassandraLogin"
+}
+
 // isOn reports whether one of the JVM's properties is true. The parameter "usual" is its default.
 func (j jmx) isOn(name string, usual bool) bool {
 	value, given := j.values[jvmJMX+name]
@@ -70,7 +75,9 @@ func (k Kind) AdminGuests(properties []string, cfg *config.Config) (g admin.Gues
 	byFile := func(user, password string) bool {
 		return passwords[user] != "" && subtle.ConstantTimeCompare([]byte(passwords[user]), []byte(password)) == 1
 	}
-	if j.isOn("authenticate", j.byJVM()) && !cfg.AdminForAllUsers {
+	authenticates := j.isOn("authenticate", j.byJVM())
+	g.Exclusive = authenticates && !j.takesRoles()
+	if authenticates && !cfg.AdminForAllUsers {
 		g.Local = byFile
 	}
 	if !j.byJVM() && j.values[JMXPortProperty] == "" {
@@ -88,7 +95,7 @@ func (k Kind) AdminGuests(properties []string, cfg *config.Config) (g admin.Gues
 	switch {
 	case j.waived:
 		g.Remote = func(string, string) bool { return lacksLogins() }
-	case unread != nil && lacksLogins():
+	case unread != nil && (g.Exclusive || lacksLogins()):
 		return g, fmt.Errorf("%w. Mount that file, or set HELENUS_ADMIN_TOKEN_FILE and HELENUS_ADMIN_ADDRESS", unread)
 	default:
 		g.Remote = byFile

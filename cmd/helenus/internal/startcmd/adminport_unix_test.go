@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,14 +37,15 @@ type jmxSetup struct {
 }
 
 // jmxCallers names who may change things from the node's machine, and from another one. Each is "anybody", or some users of the password
-// file. Root and the node's user are not among the callers.
+// file and the superuser. Root and the node's user are not among the callers.
 type jmxCallers struct{ here, there string }
 
 const (
 	anybody = "anybody"
 	// allUsers are the users of the password file.
-	allUsers = "keeper reader controlRole"
-	jvmPort  = "-Jport=7299 -Jssl=false "
+	allUsers  = "keeper reader controlRole"
+	superuser = "boss"
+	jvmPort   = "-Jport=7299 -Jssl=false "
 	// ownAddress is the address at which other machines call the node.
 	ownAddress = "192.0.2.1"
 )
@@ -71,7 +73,7 @@ var jmxSetups = map[string]jmxSetup{
 	"an edit guards the local port": {edit: [2]string{"authenticate=false", "authenticate=true"}, local: jmxCallers{allUsers, ""}, remote: byPassword},
 	"an edit names the access file": {edit: [2]string{`#JVM_OPTS="$JVM_OPTS -Jaccess`, `JVM_OPTS="$JVM_OPTS -Jaccess`}, local: onlyHere, remote: jmxCallers{"keeper", "keeper"}},
 	"an edit asks for TLS":          {edit: [2]string{`#JVM_OPTS="$JVM_OPTS -Jssl=`, `JVM_OPTS="$JVM_OPTS -Jssl=`}, local: onlyHere, remote: jmxCallers{allUsers, ""}},
-	"an edit asks for roles":        {edit: [2]string{`#JVM_OPTS="$JVM_OPTS -Dcassandra.jmx.remote.login`, `JVM_OPTS="$JVM_OPTS -Dcassandra.jmx.remote.login`}, local: onlyHere},
+	"an edit asks for roles":        {edit: [2]string{`#JVM_OPTS="$JVM_OPTS -Dcassandra.jmx.remote.login`, `JVM_OPTS="$JVM_OPTS -Dcassandra.jmx.remote.login`}, local: onlyHere, remote: jmxCallers{superuser, superuser}},
 	"a missing access file":         {extra: "-Jaccess.file=DIR/missing", local: onlyHere},
 
 	"the JVM's port":                {extra: jvmPort + "-Jauthenticate=false", local: everywhere, remote: everywhere},
@@ -87,7 +89,7 @@ var jmxSetups = map[string]jmxSetup{
 }
 
 // TestAdminPort gives the admin port each combination of a setup, LOCAL_JMX, a password file and logins, with the images' own
-// cassandra-env.sh. The port must admit whom Cassandra admits. Logins only take callers away, except for superusers.
+// cassandra-env.sh. The port must admit whom Cassandra admits. Logins only take callers away.
 func TestAdminPort(t *testing.T) {
 	for name, s := range jmxSetups {
 		for _, localJMX := range []string{"", "yes", "no", "false"} {
@@ -95,7 +97,7 @@ func TestAdminPort(t *testing.T) {
 			if localJMX == "yes" || (localJMX == "" && s.edit[0] != "LOCAL_JMX=yes") {
 				want = s.local
 				if s.stricter {
-					want.there = allUsers
+					want.there = allUsers + " " + superuser
 				}
 			}
 			t.Run(name+", LOCAL_JMX="+localJMX, func(t *testing.T) {
@@ -119,10 +121,19 @@ func TestAdminPort(t *testing.T) {
 // with returns the callers that remain if the password file may be missing, and if the node may have logins.
 func (c jmxCallers) with(hasFile, logins bool) jmxCallers {
 	remaining := func(callers string) string {
-		if (callers == anybody && logins) || (callers != anybody && !hasFile) {
-			return ""
+		switch {
+		case callers == anybody && logins:
+			return superuser
+		case callers == anybody:
+			return anybody
 		}
-		return callers
+		users := slices.DeleteFunc(strings.Fields(callers), func(user string) bool {
+			if user == superuser {
+				return !logins
+			}
+			return !hasFile
+		})
+		return strings.Join(users, " ")
 	}
 	return jmxCallers{remaining(c.here), remaining(c.there)}
 }
@@ -170,7 +181,12 @@ func admitted(t *testing.T, properties []string, logins bool) jmxCallers {
 	cfg, o := config.Default(), admin.Options{Log: slog.New(slog.DiscardHandler)}
 	if logins {
 		cfg.Authenticator = "PasswordAuthenticator"
-		o.Login = func(context.Context, string, string, netip.Addr) error { return errors.New("no such role") }
+		o.Login = func(_ context.Context, role, _ string, _ netip.Addr) error {
+			if role != superuser {
+				return errors.New("no such role")
+			}
+			return nil
+		}
 	}
 	o.Guests, _ = image.Official.AdminGuests(properties, cfg) // an error only explains the rules
 	pipes, server := faultnet.NewPipes(netip.MustParseAddrPort(ownAddress+":7199")), admin.New(nil, o)
@@ -196,7 +212,7 @@ func admitted(t *testing.T, properties []string, logins bool) jmxCallers {
 			return anybody
 		}
 		var users []string
-		for user := range strings.FieldsSeq(allUsers) {
+		for user := range strings.FieldsSeq(allUsers + " " + superuser) {
 			if admits(user, "sesame") {
 				users = append(users, user)
 			}
