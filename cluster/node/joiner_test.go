@@ -7,9 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/antientropy/tableevents"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // TestDeadJoiner kills a node in each phase of its join. The others must end the move by themselves, say meanwhile for
@@ -125,4 +127,40 @@ func TestJoinerWithoutMove(t *testing.T) {
 func (g *growing) killed(n *Node) *Node {
 	g.kill(n)
 	return n
+}
+
+// TestTruncateBesideDeadWaiter truncates a table while a new node that waits for its turn is down. That node then joins, and must not take
+// the truncation for one that it still has to repeat. A node that stays outside of the ring serves clients, so a TRUNCATE needs it.
+func TestTruncateBesideDeadWaiter(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		g := newGrowing(t, func(o *Options) { o.Peers.EnterLater = true })
+		first := g.add()
+		table := testKeyspace(t, first, 2)
+		addAndKill := func() (*Node, *vfs.Mem) {
+			n := g.add()
+			g.awaitUp()
+			peers := len(first.view.LivePeers())
+			disk := g.kill(n)
+			harness.Await(t, "the node is seen to be down", func() bool { return len(first.view.LivePeers()) < peers })
+			return n, disk
+		}
+		waiter, disk := addAndKill()
+		g.must(first.Truncator.Truncate(t.Context(), table))
+
+		joiner, err := g.start(t.Context(), waiter.self.Internode, disk)
+		g.must(err)
+		g.must(joiner.Members.EnterRing(t.Context()))
+		if joiner.events.Records().Millis(tableevents.TruncationCompleted, table.ID) == 0 {
+			t.Fatal("the node has not learned of the truncation")
+		}
+		if missed := joiner.events.MissedTruncation(table.ID); missed != nil {
+			t.Errorf("the node would repeat the truncation of %+v", *missed)
+		}
+
+		g.adjust = func(o *Options) { o.Peers.StayOutside = true }
+		addAndKill()
+		if first.Truncator.Truncate(t.Context(), table) == nil {
+			t.Error("a TRUNCATE does without a node that may have hints")
+		}
+	})
 }

@@ -85,7 +85,7 @@ func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, made t
 func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, spares []*ring.Node, _ cql.Consistency, _ error) {
 	var here, near, far []*ring.Node
 	for _, n := range t.Nodes() {
-		if n.DC != c.self.DC {
+		if n.DC != c.self.DC || (len(n.Tokens) == 0 && !c.isSelf(n)) { // TRUNCATE does without a node that waits to join
 			continue
 		}
 		here = append(here, n)

@@ -24,6 +24,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -87,7 +88,9 @@ func (tr *Truncator) Truncate(ctx context.Context, t *schema.Table) error {
 // writes.
 func (tr *Truncator) TruncateAll(t *schema.Table, timeout time.Duration) error {
 	view := tr.opts.Cluster.State()
-	nodes := view.Topology.Nodes()
+	// A new node that waits for its turn has no rows, and serves no clients.
+	absent := sliceutil.Filter(view.Meta.Queued(), func(x *ring.Node) bool { return view.Meta.Enters(x) && !tr.opts.Cluster.Alive(x) })
+	nodes := sliceutil.Filter(view.Topology.Nodes(), func(x *ring.Node) bool { return x.ID == tr.opts.Self.ID || !ring.Has(absent, x.ID) })
 	live := slices.DeleteFunc(slices.Clone(nodes), func(x *ring.Node) bool { return x.ID == tr.opts.Self.ID || !tr.opts.Cluster.Alive(x) })
 	if len(live)+1 < len(nodes) {
 		return cql.UnavailableError(cql.All, "", len(nodes), len(live)+1)

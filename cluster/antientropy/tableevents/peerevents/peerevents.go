@@ -71,6 +71,10 @@ func (h *Fetcher) Learn(ctx context.Context, from *ring.Node, keyspace string, r
 	defer h.mu.Unlock()
 	for _, t := range localdata.TablesOf(h.opts.Cluster.Schema(), keyspace) {
 		err = errors.Join(err, h.opts.Events.Inherit(theirs, t.ID, ranges))
+		// This node was down while it waited for its turn. It must never repeat that TRUNCATE, because its rows come from after it.
+		if missed := h.opts.Events.MissedTruncation(t.ID); missed != nil && h.opts.Cluster.Joining() {
+			err = errors.Join(err, h.opts.Events.NoteCaughtUp([]schema.UUID{t.ID}, missed, nil))
+		}
 	}
 	return err
 }
