@@ -2,8 +2,10 @@ package coordinator
 
 import (
 	"errors"
+	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/unsynced"
 )
@@ -40,4 +42,11 @@ func (c *Coordinator) awaitSync(s unsynced.Sync, limit time.Duration) error {
 		defer c.clock.AfterFunc(limit, func() { ended <- errSyncLate })()
 	}
 	return <-ended
+}
+
+// awaitsSync reports whether this node syncs its commit log before it answers a step of a logged batch or of Paxos. Such a step never runs
+// inline, so it has its usual timeout on any disk.
+func (c *Coordinator) awaitsSync(v messaging.Verb) bool {
+	steps := []messaging.Verb{messaging.BatchStore, messaging.PaxosPrepare, messaging.PaxosRead, messaging.PaxosPropose, messaging.PaxosCommit}
+	return c.syncsWrites && slices.Contains(steps, v)
 }

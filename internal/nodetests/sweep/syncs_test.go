@@ -297,14 +297,23 @@ func TestHeldSync(t *testing.T) {
 	})
 }
 
-// TestEachKindOfWriteWaitsAlike lets many writers change one partition of a single node. They share their syncs. While a sync is held, each
-// write ends soon after its timeout, which is 5 s for counters, and a read of another partition is answered.
+// TestEachKindOfWriteWaitsAlike lets many writers change one partition. They share their syncs, unless they need the consensus of several
+// nodes. While all syncs are held, each write ends soon after its timeout, which is 5 s for counters, and a read of another partition is answered.
 func TestEachKindOfWriteWaitsAlike(t *testing.T) {
-	onSyncRigs(t, []int{1}, nil, func(r *syncRig) {
+	onSyncRigs(t, []int{1, 3}, nil, func(r *syncRig) {
 		const writers = 64
 		r.do(cql.One, "CREATE TABLE ks.x (k int PRIMARY KEY, v int) WITH transactional_mode = 'full'")
 		r.do(cql.One, "CREATE TABLE ks.l (k int PRIMARY KEY, l list<int>)")
-		r.do(cql.One, "INSERT INTO ks.l (k, l) VALUES (1, [1])")
+		r.do(cql.All, "INSERT INTO ks.l (k, l) VALUES (1, [1])")
+		hold := func(held bool) {
+			for _, d := range r.disks {
+				d.held.Store(held)
+			}
+		}
+		read := "SELECT v FROM ks.x WHERE k = 2"
+		if len(r.nodes) > 1 { // on several nodes, the read of a transactional table may need a vote
+			read = "SELECT v FROM ks.t WHERE k = 2"
+		}
 		for _, write := range []string{
 			"UPDATE ks.t SET v = 1 WHERE k = 1", "UPDATE ks.t SET v = 2 WHERE k = 1 IF EXISTS", "UPDATE ks.t SET v = 2 WHERE k = 1 IF v = 9",
 			"UPDATE ks.c SET v = v + 1 WHERE k = 1", "UPDATE ks.l SET l[0] = 2 WHERE k = 1",
@@ -314,22 +323,26 @@ func TestEachKindOfWriteWaitsAlike(t *testing.T) {
 		} {
 			requests := slices.Repeat([]client.Request{requestAt(cql.One, write)}, writers)
 			before := r.disks[0].syncs.Load()
-			r.must(r.nodes[0].conn.SendAll(requests, func(_ int, err error) { r.must(err) }))
-			if syncs := r.disks[0].syncs.Load() - before; syncs > writers/8 {
-				r.t.Errorf("%s: %d writers take %d syncs", write, writers, syncs)
+			needsConsensus := len(r.nodes) > 1 && (strings.Contains(write, " IF ") || strings.Contains(write, "ks.x"))
+			if !needsConsensus {
+				r.must(r.nodes[0].conn.SendAll(requests, func(_ int, err error) { r.must(err) }))
+				if syncs := r.disks[0].syncs.Load() - before; syncs > writers/8 {
+					r.t.Errorf("%s: %d writers take %d syncs", write, writers, syncs)
+				}
 			}
 
-			r.disks[0].held.Store(true)
+			hold(true)
 			r.begin("UPDATE ks.t SET v = 1 WHERE k = 1")
 			begun := time.Now()
-			r.must(r.nodes[0].conn.SendAll(append(requests, requestAt(cql.One, "SELECT v FROM ks.x WHERE k = 2")), func(i int, err error) {
+			r.must(r.nodes[0].conn.SendAll(append(requests, requestAt(cql.One, read)), func(i int, err error) {
 				e, _ := errors.AsType[*cql.Error](err)
-				timedOut := e != nil && e.Code == cql.CodeWriteTimeout
+				// A transaction that is known not to be committed says so by another code.
+				timedOut := e != nil && (e.Code == cql.CodeWriteTimeout || strings.Contains(e.Message, "timed out and was not committed"))
 				if took := time.Since(begun); (i == writers && (err != nil || took > syncTime)) || (i < writers && (!timedOut || took > 8*time.Second)) {
 					r.t.Errorf("%s: request %d ends after %v: %v", write, i, took, err)
 				}
 			}))
-			r.disks[0].held.Store(false)
+			hold(false)
 			time.Sleep(time.Minute) // the node no longer counts as sick
 		}
 	})
