@@ -52,7 +52,7 @@ func (s *Service) nodeStatus() (n operations.MigrationNode) {
 // Status returns the state of the migration. It asks all nodes for their progress, and the origin for its clients.
 func (s *Service) Status(ctx context.Context) (operations.MigrationStatus, error) {
 	m := s.record()
-	st := operations.MigrationStatus{Phase: string(m.Phase), Origin: m.Origin, Keyspaces: m.Keyspaces, Inexact: m.Guessed}
+	st := operations.MigrationStatus{Phase: string(m.Phase), Origin: m.Origin, Keyspaces: m.Keyspaces}
 	if m.Phase == metadata.NotMigrating {
 		return st, nil
 	}
@@ -67,7 +67,9 @@ func (s *Service) Status(ctx context.Context) (operations.MigrationStatus, error
 		st.Nodes = append(st.Nodes, a.Node)
 	}
 	slices.SortFunc(st.Nodes, func(a, b operations.MigrationNode) int { return cmp.Compare(a.Address, b.Address) })
-	for _, mark := range m.Copied {
+	counted := s.record() // a node that has just ended its copy has added its counts
+	st.Inexact = counted.Guessed
+	for _, mark := range counted.Copied {
 		st.KeyOnly += mark.KeyOnly
 	}
 	if r := s.current.Load(); r != nil {
