@@ -31,7 +31,7 @@ type Folders struct {
 	FS, Stored vfs.FS
 	// Data is the data folder. Log is the folder that the settings name for the commit log, or "".
 	Data, Log string
-	// Restoring says that a snapshot replaces the node, which then needs no log.
+	// Restoring says that a snapshot replaces the node, which then takes no log.
 	Restoring bool
 }
 
@@ -133,6 +133,9 @@ func (p *pair) plan() (next plan, err error) {
 		case !p.givenUp:
 			return next, p.refuseMissing()
 		}
+	}
+	if p.Restoring && p.Log != p.inside() { // the restore itself sets a log in the data folder aside
+		p.disown(&next.at)
 	}
 	if len(next.at.foreign) > 0 {
 		return next, p.refuseForeign(&next.at)
@@ -270,7 +273,10 @@ func (p *pair) refuseForeign(c *contents) error {
 	for i, start := range patterns {
 		patterns[i] = shellword.Quote(c.dir) + "/commitlog-*" + start + ".log"
 	}
-	return fmt.Errorf("%s holds segments of a commit log that %s has not written. One of them may be a copy, or a volume may be missing. "+
-		"Nothing was changed. If another data folder needs them, give this one a commitlog_directory of its own. Otherwise set them aside:\n"+
-		"  mv %s $(mktemp -d %s/commitlog.replaced-XXXXXX)", c.dir, p.Data, strings.Join(patterns, " "), shellword.Quote(p.Data))
+	what := fmt.Sprintf("segments of a commit log that %s has not written. One of them may be a copy, or a volume may be missing", p.Data)
+	if p.Restoring {
+		what = fmt.Sprintf("a commit log, whose writes must not be mixed into the snapshot in %s", p.Data)
+	}
+	return fmt.Errorf("%s holds %s. Nothing was changed. If another data folder needs its segments, give this one a commitlog_directory of its own. "+
+		"Otherwise set them aside:\n  mv %s $(mktemp -d %s/commitlog.replaced-XXXXXX)", c.dir, what, strings.Join(patterns, " "), shellword.Quote(p.Data))
 }

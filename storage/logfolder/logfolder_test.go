@@ -347,3 +347,24 @@ func TestLogsOfLoad(t *testing.T) {
 		}
 	}
 }
+
+// TestRestoreTakesNoLog restores a snapshot beside a separate log, in the place of the log's data folder and into an empty one.
+func TestRestoreTakesNoLog(t *testing.T) {
+	for _, data := range []string{"data", "empty"} {
+		d := disk{t, vfs.OS{}, vfs.Slashed(t.TempDir())}
+		d.start("data", "log", true)
+		if data == "empty" {
+			d.rename("data", "aside")
+			d.must(d.fs.MkdirAll(d.path(data)))
+		}
+		f := d.folders(data, "log")
+		f.Restoring = true
+		if err := f.Check(); err == nil || !strings.Contains(err.Error(), "mixed into the snapshot") {
+			t.Errorf("%s: a log with writes: %v", data, err)
+		}
+		d.release("log")
+		if err := f.Check(); err != nil {
+			t.Errorf("%s: a log without writes: %v", data, err)
+		}
+	}
+}

@@ -92,7 +92,7 @@ func newWorld(t *testing.T, root string, seed uint64) *world {
 	sometimes := func() bool { return w.random.IntN(3) == 0 }
 	f := features{archive: sometimes(), encryption: sometimes(), feed: sometimes(), undo: sometimes()}
 	for i := range w.machines {
-		w.machines[i] = &machine{t: t, host: localring.Host(i + 1), data: fmt.Sprint(root, "/data", i), archive: root + "/archive", features: f}
+		w.machines[i] = &machine{t: t, host: localring.Host(i + 1), data: fmt.Sprint(root, "/data", i), archive: fmt.Sprint(root, "/archive", i), features: f}
 		t.Cleanup(w.machines[i].kill)
 	}
 	t.Cleanup(func() {
@@ -100,7 +100,7 @@ func newWorld(t *testing.T, root string, seed uint64) *world {
 			t.Logf("%+v:\n%s", f, strings.Join(w.steps, "\n"))
 		}
 	})
-	shell(t, `mkdir "$1/archive" "$1/disk2" "$1/disk3"`, root)
+	shell(t, `mkdir "$1/archive0" "$1/archive1" "$1/disk2" "$1/disk3"`, root)
 	w.uses[0] = []int{0, 2, 2}[w.random.IntN(3)]
 	w.data[0] = &data{last: &run{}, place: w.uses[0]}
 	must(t, w.machines[0].start(w.logDir(w.uses[0]), immortal))
