@@ -172,4 +172,12 @@ func TestUnfinished(t *testing.T) {
 	if _, err := fs.Stat(dir + "/" + folder.RestoredMark); err == nil {
 		t.Error("it is said once and for all")
 	}
+	// An offline scrub leaves the mark, and no SSTable is missing.
+	errorsOf(t, vfs.WriteFile(fs, dir+"/"+folder.RestoredMark, nil))
+	for _, want := range []int{1, 0} {
+		e, stats = mustOpen(t, "/d", opts, table)
+		if e.Close(); len(stats.Replaced) != want {
+			t.Errorf("the start reports %v, want %d losses", stats.Replaced, want)
+		}
+	}
 }

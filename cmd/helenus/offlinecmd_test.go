@@ -79,6 +79,9 @@ func TestOfflineTools(t *testing.T) {
 	fails(t, "nb-8-big", "start", "--port", "0", "--admin-port", "0", "--data-dir", data)
 	fails(t, "--skip-corrupted", tool("scrub")...)
 	mustMatch(t, succeed(t, tool("scrub -s")...), "nb-8-big-Data.db: removed")
+	if len(o.files("restored")) != 1 {
+		t.Error("the next start would not check the table's views")
+	}
 	got := operate(t, data).rows("SELECT * FROM ks.t")
 	if lost := len(want) - len(got); lost < 2 || lost > 3 || slices.ContainsFunc(got, func(r string) bool { return !slices.Contains(want, r) }) {
 		t.Errorf("%d of %d rows after the scrub", len(got), len(want))

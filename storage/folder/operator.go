@@ -24,7 +24,7 @@ import (
 // been used for another SSTable.
 
 // RestoredMark is the name of an empty file. An operator creates this file in a table's folder to confirm that missing SSTables were
-// removed on purpose.
+// removed on purpose. An offline scrub creates it when it gives rows up.
 const RestoredMark = "restored"
 
 // UnknownSSTables returns the SSTables in the folder that do not belong to the engine.
@@ -162,12 +162,14 @@ func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manif
 		_, known := live[d]
 		others = others || !known && !slices.Contains(spared, d)
 	}
-	if len(gone) == 0 {
+	mark := path.Join(f.Dir, RestoredMark)
+	marked := f.has(RestoredMark)
+	if len(gone) == 0 && !marked {
 		return nil
 	}
-	mark := path.Join(f.Dir, RestoredMark)
-	_, err := f.root.FS.Stat(mark)
-	marked := err == nil
+	if len(gone) == 0 {
+		stats.Replaced = append(stats.Replaced, f.Dir)
+	}
 	if f.root.DiskSwapped && !marked && !meant && !f.OfIndex {
 		return fmt.Errorf("table %s.%s: %s is missing since the disk of a data directory was mounted or unmounted: copy the keyspaces' folders "+
 			"from beneath the mount point onto the disk, and mount it. To give up their rows, create an empty file %s and start again: %w",

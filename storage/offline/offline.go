@@ -131,6 +131,11 @@ func (o *Folder) Exchange(added []manifest.Written, removed ...sstable.Descripto
 	return o.commit(nil)
 }
 
+// NoteLoss makes the node's next start treat the table as one that has lost rows, so that it checks the views. Call it before the loss.
+func (o *Folder) NoteLoss() error {
+	return errors.Join(vfs.WriteFile(o.fs, path.Join(o.Dir, folder.RestoredMark), nil), o.fs.SyncDir(o.Dir))
+}
+
 // Snapshot hard-links the existing files of some SSTables into a snapshot, even if some components are missing.
 func (o *Folder) Snapshot(tag string, tables []manifest.Written) error {
 	dir, m := path.Join(o.Dir, folder.SnapshotsDir, tag), snapshot.Manifest{Created: new(time.Now().UTC().Truncate(time.Millisecond))}
@@ -167,6 +172,9 @@ func (o *Folder) Scrub(ctx context.Context, w manifest.Written, harmful bool) (l
 		case !harmful && o.mayHideRows(w.Descriptor):
 			return nil, fmt.Errorf("%d partitions are damaged and may hold deletions or TTLs, so deleted rows could come back from older SSTables", lost)
 		default:
+			if err := o.NoteLoss(); err != nil {
+				return nil, err
+			}
 			counterid.Open(counterid.Options{FS: o.fs, Dir: o.root.Dir, Log: slog.New(slog.DiscardHandler)}).Forget(o.Table.ID)
 		}
 		return merge.Sources(layout, found.Sources()), nil

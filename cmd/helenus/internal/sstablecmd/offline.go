@@ -163,6 +163,9 @@ func (o *toolRun) scrub(ctx context.Context, w manifest.Written, skip bool) erro
 	switch {
 	case unreadable && skip:
 		o.printf("%s: removed, run nodetool repair --full: %v", o.name(w), err)
+		if err := o.NoteLoss(); err != nil {
+			return err
+		}
 		return o.Exchange(nil, w.Descriptor)
 	case err != nil && !skip && (unreadable || lost > 0):
 		return fmt.Errorf("%s: %w\n--skip-corrupted gives these data up", o.name(w), err)
