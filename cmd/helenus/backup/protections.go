@@ -49,13 +49,10 @@ func (c *Cluster) hasLogins() bool { return c.logins()[authenticator] != "" }
 
 // checkProtections returns an error if the cluster would admit clients to the restored data that the backup's cluster has refused.
 func (r *restorer) checkProtections(ctx context.Context, whole *Manifest) error {
-	now := r.cluster.logins()
-	if now == nil && !r.Insecure {
-		r.Report.printf("Warning: the cluster has an older version, and does not tell whether it protects the data as the backup's cluster did")
-	}
-	if now == nil || r.Insecure {
+	if r.Insecure {
 		return nil
 	}
+	now := r.cluster.logins()
 	if whole.Logins == nil && !slices.Contains(whole.Keyspaces, authKeyspace) && r.cluster.isOpen() && whole.ClusterID != r.cluster.layout().ClusterID {
 		r.Report.printf("Warning: this cluster has no logins, and the backup of an older version does not tell whether its cluster had them")
 	}
@@ -71,6 +68,10 @@ func (r *restorer) checkProtections(ctx context.Context, whole *Manifest) error 
 		if needed {
 			lacking = append(lacking, setting)
 		}
+	}
+	if len(lacking) > 0 && now == nil {
+		return fmt.Errorf("the backup's cluster was protected by these settings, and a node of an older version does not tell whether it has them: %s. "+
+			"Upgrade all nodes first, or check that they have them and give --insecure", strings.Join(lacking, ", "))
 	}
 	if len(lacking) > 0 {
 		return fmt.Errorf("the backup's cluster was protected by settings that are off on a node of this one: %s. Turn them on for all nodes, "+

@@ -98,6 +98,25 @@ func TestRestoreNeedsTheProtectionsOfTheBackup(t *testing.T) {
 	}
 }
 
+// TestRestoreIntoOlderCluster has a node that does not tell its settings for logins. Only a backup that had none is restored unasked.
+func TestRestoreIntoOlderCluster(t *testing.T) {
+	harness.Tier2(t)
+	for _, before := range []string{"", withLogins} {
+		harness.Bubble(t, func(t *testing.T) {
+			store, m := backUpRow(t, before)
+			r := startRig(t, 1, "")
+			c := r.connect()
+			c.nodes[0].Logins = nil
+			err := Restore(harness.Context(t), c, store, m, RestoreOptions{Jobs: 1, TempDir: t.TempDir(), Report: quiet()})
+			if before == "" {
+				r.must(err)
+			} else {
+				r.refuses(err, "older version")
+			}
+		})
+	}
+}
+
 func TestBackupWithoutRolesKnowsTheDefaultPassword(t *testing.T) {
 	harness.Tier2(t)
 	for _, rotated := range []bool{false, true} {
