@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/planner/access"
+	"github.com/helenusdb/helenus/storage/undo"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -152,6 +153,28 @@ func askForLogins(ctx context.Context, n *node.Node) ([]map[string]string, error
 	return []map[string]string{past}, err
 }
 
+// unrecordedWindow is the undo window for a history whose window is not known, as after version 0.5.0. It is that of the safe start.
+const unrecordedWindow = "24h"
+
+// keepUndoWindow gives the node the undo window of its last start, if the settings name none.
+func keepUndoWindow(cfg *config.Config, o *node.Options) error {
+	name := tuning.UndoWindow.Name
+	if cfg.Protections.Names(name) {
+		return nil
+	}
+	if !cfg.Protections.IsKept(name) {
+		if o.Dir == "" || cfg.Tuning.Of(tuning.UndoWindow) > 0 || !undo.Exists(o.FS, o.Storage.LogDir(o.Dir)) {
+			return nil
+		}
+		o.Log.Warn("The node has an undo history but no undo_window, and goes on with " + unrecordedWindow + ". Set that to 0s to delete the history")
+		if _, err := cfg.Set(name, name, unrecordedWindow); err != nil {
+			return err
+		}
+	}
+	o.Tuning = o.Tuning.With(tuning.UndoWindow, cfg.Tuning.Of(tuning.UndoWindow))
+	return nil
+}
+
 // protect turns on the protections of the last start that the settings lack. It then checks the settings for logins.
 func protect(cfg *config.Config, f *Options, o *node.Options, native netip.Addr) error {
 	lines, err := cfg.KeepProtections(o.FS, o.Dir)
@@ -160,8 +183,8 @@ func protect(cfg *config.Config, f *Options, o *node.Options, native netip.Addr)
 		return ConfigError{err}
 	}
 	logKept(o.Log, lines)
-	if cfg.Protections.IsKept(tuning.UndoWindow.Name) {
-		o.Tuning = o.Tuning.With(tuning.UndoWindow, cfg.Tuning.Of(tuning.UndoWindow))
+	if err := keepUndoWindow(cfg, o); err != nil {
+		return err
 	}
 	o.ChecksLogins = cfg.Authenticator != "AllowAllAuthenticator"
 	if !native.IsLoopback() && !o.ChecksLogins && !f.Insecure {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -39,6 +40,12 @@ func TestUndoHistoryOutlastsItsSetting(t *testing.T) {
 		o.startAgain(m.stop())
 		if len(before) == 0 || !slices.Contains(history(), before[0]) {
 			t.Errorf("the history had %v, and has %v", before, history())
+		}
+		stopped := m.stop()
+		must(t, m.disk.Remove(smallfile.Protections.Path("data"))) // version 0.5.0 has not recorded its window
+		o.startAgain(stopped)
+		if !slices.Contains(history(), before[0]) {
+			t.Errorf("without a record of the window, the history has %v", history())
 		}
 		o.startAgain(m.stop(), "undo_window", "0s")
 		if left := history(); len(left) > 0 {
