@@ -329,6 +329,14 @@ campaigns:
       $GO -C integration test -tags outside ./ring -run TestAllNodesBesideEarlier -count=1 -v || code=1
       exit $code
 
+  - name: filled
+    shows: A node that writes, a restore, an import, a join, a repair or a load have filled to 70 % takes two overwrites of each row.
+    needs: Linux with user namespaces
+    takes: 5 minutes
+    schedule: nightly
+    make: build
+    tests: [integration/filled]
+
   - name: small
     shows: Nodes and clients work in containers of 128 to 512 MiB, with values of all sizes.
     needs: Linux and unshare

@@ -165,6 +165,9 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 			if len(ms) > 1 { // a single mutation's table is known from the loop above
 				st = stores.At(ms[i].Table.ID)
 			}
+			if e.undo != nil {
+				st.NoteRecord(seq)
+			}
 			if err = st.Apply(&ms[i], seq, &sc.buffers); err != nil {
 				break
 			}

@@ -28,7 +28,7 @@ func TestStreamsByColumn(t *testing.T) {
 	for _, now := range []*schema.Table{table, &back} {
 		e.SetSchema(snapshotOf(now))
 		at := token.Murmur3{}.Token(int32Value(1))
-		o, err := e.transfers.Outgoing(t.Context(), table.ID, token.Ranges{{End: at}}, true)
+		o, err := e.transfers.Outgoing(t.Context(), table.ID, token.Ranges{{End: at}}, true, 0)
 		if err != nil || len(o.Parts) != 1 {
 			t.Fatal(o, err)
 		}

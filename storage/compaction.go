@@ -62,7 +62,7 @@ func (e *Engine) newCompactions() *compaction.Manager {
 		Scheduler: e.opts.Scheduler, Behind: behind, BacklogLimit: e.throttle.backlogs.limit,
 		Completed: e.history.Add, FS: e.opts.FS, Throughput: o.Throughput, Concurrent: o.Concurrent, Paused: o.Paused, Bootstrapping: o.Bootstrapping,
 		RowMemory: o.RowMemory, PurgeLimit: purgeLimit(e), ExpiryLimit: o.ExpiryLimit, AllowAggressive: o.AllowAggressive,
-		Now: o.Now, Log: e.opts.Log, Owed: e.OwedBytes, Space: space, NoStripes: o.NoStripes, LeastStripe: e.opts.scaled.leastStripe,
+		Now: o.Now, Log: e.opts.Log, Room: e.room, Space: space, NoStripes: o.NoStripes, LeastStripe: e.opts.scaled.leastStripe,
 		Obsolete: o.Obsolete, Purging: e.purging, Salvaging: e.salvaging, Damaged: e.opts.Damaged,
 		LongestTTL: func(table schema.UUID) int32 {
 			if st := e.tables.Get(table); st != nil {

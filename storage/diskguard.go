@@ -35,10 +35,8 @@ func threshold(total int64) int64 { return min(total/minFreePart, minFree) }
 
 // space measures the data directories, given the size of the memtables in bytes. Any goroutine may call it.
 func (m *maintenance) space(memtables int64) (compaction.Space, error) {
-	free, total, err := m.opts.FS.Space(m.dir)
-	m.undo.NoteSpace(free, total)
-	yielding, _ := m.undo.Yielding()
-	spare := free + yielding - threshold(total) - memtables - int64(m.opts.usualSegment()) // the log allocates its next segment in advance
+	free, total, err := spaceOf(m.opts.FS, m.undo, m.dir)
+	spare := free - threshold(total) - memtables - int64(m.opts.usualSegment()) // the log allocates its next segment in advance
 	return compaction.Space{Spare: spare, Loan: threshold(total) / 2, Total: total, Refusing: m.throttle.pressure.Load().diskFull()}, err
 }
 
@@ -62,10 +60,7 @@ func (m *maintenance) checkDisk(was bool, used int64) error {
 	var dataErr, logErr error
 	unfinished := m.disk.compactions.UnfinishedDuring(func() {
 		data, dataErr = m.space(used)
-		logFree, logTotal, logErr = m.opts.FS.Space(m.logDir)
-		m.undo.NoteSpace(logFree, logTotal)
-		_, yielding := m.undo.Yielding()
-		logFree += yielding
+		logFree, logTotal, logErr = spaceOf(m.opts.FS, m.undo, m.logDir)
 	})
 	left := int64(math.MaxInt64)
 	note := func(spare, total int64) {

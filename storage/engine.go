@@ -199,7 +199,7 @@ func (e *Engine) assemble() {
 		PurgeLimit: o.Compaction.PurgeLimit, Horizon: o.Compaction.Horizon, Scheduler: o.Scheduler, Cold: e.waits.Cold,
 	})
 	e.transfers = transfer.New(e.root, e.tables, transfer.Host{
-		Apply: e.Apply, SyncLog: e.syncLog, Flush: e.Flush, Bringing: e.bringing, UnlessTruncated: e.unlessTruncated, Steady: e.steady, OwedBytes: e.OwedBytes,
+		Apply: e.Apply, SyncLog: e.syncLog, Flush: e.Flush, Bringing: e.bringing, UnlessTruncated: e.unlessTruncated, Steady: e.steady, Room: e.room,
 		RebuildIndexes: e.rebuildIndexes, Partitioner: o.Partitioner, ColumnIndexSize: o.ColumnIndexSize, Columns: &e.columns,
 	})
 	e.views = viewHost{tables: e.tables, reader: e.reader, opts: o, hooks: &e.hooks, route: e.route}

@@ -51,7 +51,7 @@ func TestLongReadersLetGo(t *testing.T) {
 		}},
 		"stream": {1, func(e *Engine) (step, end func()) {
 			at := func(i int) token.Token { return token.Murmur3{}.Token(int32Value(keys[i])) }
-			o, err := e.transfers.Outgoing(t.Context(), table.ID, token.Ranges{{Start: at(11), End: at(15)}}, true)
+			o, err := e.transfers.Outgoing(t.Context(), table.ID, token.Ranges{{Start: at(11), End: at(15)}}, true, 0)
 			errorsOf(t, err)
 			return func() { errorsOf(t, o.Send(0, func(string, int64, []byte) error { return nil })) }, o.Release
 		}},

@@ -258,7 +258,7 @@ func TestMaintenanceSparesFileCache(t *testing.T) {
 
 // outgoing begins to stream all SSTables of the table.
 func (q *quietTable) outgoing(whole bool) *transfer.Outgoing {
-	out, err := q.e.Transfers().Outgoing(q.t.Context(), q.ID, token.Union(token.Murmur3{}, token.Range{}), whole)
+	out, err := q.e.Transfers().Outgoing(q.t.Context(), q.ID, token.Union(token.Murmur3{}, token.Range{}), whole, 0)
 	q.must(err)
 	q.t.Cleanup(out.Release)
 	return out

@@ -44,12 +44,6 @@ func (e *Engine) startUndo(stats *Stats) error {
 	return e.undo.Start(e.opts.Restored || len(stats.Overwritten) > 0)
 }
 
-// OwedBytes returns the disk space that flushes may need, less the space that the undo window would give up for them. It may be negative.
-func (e *Engine) OwedBytes() int64 {
-	yielding, _ := e.undo.Yielding()
-	return e.MemoryBytes() - yielding
-}
-
 // revise counts a change of a table's rows that the commit log does not have.
 func (e *Engine) revise(id schema.UUID) {
 	if st := e.tables.Get(id); st != nil {

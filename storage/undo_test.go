@@ -4,13 +4,16 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/undo"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -210,4 +213,56 @@ func TestUndoWindowBeginsAnewWithTheLog(t *testing.T) {
 	r.run(15)
 	r.expect(false, 1005, 1014)
 	r.expect(true, 1016, 1030)
+}
+
+// TestHistoryCountsAsFree checks that the history is free space on its own volume, and on no other.
+func TestHistoryCountsAsFree(t *testing.T) {
+	r := newUndoRig(t)
+	r.run(50)
+	kept := r.undo.Status().Bytes
+	really, total, err := r.o.FS.Space("/data")
+	r.must(err)
+	for _, dir := range []string{"/data", "/data/commitlog", "/hints"} {
+		if free, _, _ := r.Space(dir); kept == 0 || free != really+kept {
+			t.Errorf("%s has %d bytes free, want %d and %d of history", dir, free, really, kept)
+		}
+	}
+	if bytes := r.undo.Yielding("/hints", total/2); bytes != 0 {
+		t.Errorf("another volume would get %d bytes", bytes)
+	}
+}
+
+// TestCopySkipsSegmentsOfOtherTables copies a table that has one write before, and one after, many writes to another table.
+func TestCopySkipsSegmentsOfOtherTables(t *testing.T) {
+	r := newUndoRig(t)
+	var opened atomic.Int64
+	r.o.FS = &vfs.Faulty{FS: r.o.FS, Hook: func(op vfs.Op, name string) error {
+		if op == vfs.OpOpen && strings.HasSuffix(name, ".log") {
+			opened.Add(1)
+		}
+		return nil
+	}}
+	quiet := kvTable("quiet")
+	r.must(r.Close())
+	r.Engine, _ = mustOpen(t, "/data", r.o, r.table, quiet)
+	for key := range 2 {
+		_, err := r.Apply([]request.Mutation{kv(quiet, key, 0, key, 1)})
+		r.must(err)
+		r.run(40)
+	}
+	r.must(r.o.FS.MkdirAll("/copy"))
+	opened.Store(0)
+	wish := undo.Wish{Keyspace: quiet.Keyspace, Table: quiet.Name, ID: quiet.ID, At: time.Unix(1080, 0), Ranges: token.Union(token.Murmur3{}, token.Range{})}
+	r.must(r.undo.Copy(t.Context(), wish, "/copy"))
+	segments := slices.DeleteFunc(undoFiles(r.o.FS), func(name string) bool { return !strings.HasSuffix(name, ".log") })
+	if read := int(opened.Load()); read == 0 || read > len(segments)*2/3 {
+		t.Errorf("the copy has read %d of %d segments", read, len(segments))
+	}
+	r.must(r.Truncate(quiet.ID, nil))
+	_, err := r.transfers.ImportFolder(t.Context(), quiet.ID, "/copy", transfer.ImportOptions{})
+	r.must(err)
+	open := request.KeyBound{Open: true}
+	if rows := readAllOf(t, r.Engine, &request.Read{Table: quiet, Range: request.KeyRange{Start: open, End: open}}, nil); len(rows) != 2 {
+		t.Errorf("the copy has %d rows", len(rows))
+	}
 }

@@ -299,7 +299,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		Node: local, Port: r.Node.Migration, Clock: r.Node.Clock(), FS: o.FS, Dir: o.Dir, MaxOpenBytes: max(b.requests/2, 4<<20), Log: r.log,
 	})
 	r.tasks.Go(func() { r.native.migration.Run(life) })
-	r.native.scratch = scratchFiles(f, o)
+	r.native.scratch = scratchFiles(f, o, r.Node)
 	if err := serveCQL(life, &r.tasks, cfg, f, b, r.Node, r.native); err != nil {
 		return err
 	}

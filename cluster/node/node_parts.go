@@ -224,7 +224,7 @@ func (n *Node) assembleReports() {
 	n.Reporter = report.New(report.Options{
 		Life: n.life, Self: n.self, Cluster: n.view, Meta: n.meta, Net: n.net, Peers: n.peers, Clock: n.clock, Engine: n.engine,
 		Store: n.store, Events: n.events, Settings: n.settings, Disks: n.disks.Set, Stuck: n.replica.Stuck(), Facts: n.facts.Load,
-		Healthy: n.Healthy, Dir: n.opts.Dir, FS: n.opts.FS, Listen: n.opts.Listen, Log: n.opts.Log, Partitioner: n.opts.Partitioner,
+		Healthy: n.Healthy, Dir: n.opts.Dir, Listen: n.opts.Listen, Log: n.opts.Log, Partitioner: n.opts.Partitioner,
 		Snitch: n.opts.Snitch, Storage: &n.opts.Storage,
 		Parts: report.Parts{
 			All: []any{

@@ -33,7 +33,7 @@ func (n *Node) connect() (err error) {
 		return n.replica, n.coord
 	}
 	hintOptions := n.opts.peers().Hints
-	hintOptions.Owed = n.engine.OwedBytes
+	hintOptions.Space, hintOptions.Owed = n.engine.Space, n.engine.MemoryBytes
 	n.Hints = hintpart.New(hintpart.Options{
 		Self: n.self, Cluster: n.view, Net: n.net, Peers: n.peers, Clock: n.clock, Settings: n.settings,
 		Folder: n.folder, LastRan: n.lastRan, Sender: sender, FS: n.opts.FS, HintsDir: n.opts.hintsDir(),

@@ -147,6 +147,8 @@ type RestoreState struct {
 	Begun    bool     `json:"begun,omitempty"`
 	Staged   []string `json:"staged,omitempty"`
 	Imported bool     `json:"imported,omitempty"`
+	// Largest, unless 0, is the size in bytes above which the node must get an SSTable in pieces. The step RestoreBegin sets it.
+	Largest int64 `json:"largest,omitempty"`
 	// Partitions, Rows and Sum are the results of the step RestoreTally. They give the numbers of live partitions and rows on the node,
 	// and a checksum of those data.
 	Partitions int64  `json:"partitions,omitempty"`

@@ -58,8 +58,8 @@ type Options struct {
 	Salvaging func(s Store, l Live, lost []token.Range) error
 	// Damaged, unless nil, is called when a task has found an SSTable damaged. It must not block.
 	Damaged func(error)
-	// Owed, unless nil, returns how much disk space tasks must leave free for flushes, in bytes.
-	Owed func() int64
+	// Room returns the space that tasks may use in a folder, and the size of its volume, in bytes; nil means FS.Space.
+	Room func(dir string) (room, total int64, err error)
 	// Space, unless nil, measures the free space above the threshold at which the node refuses writes. Without it, no disk is crowded.
 	Space func() (Space, error)
 	// NoStripes makes each disk count as Roomy (compaction_stripes: false).

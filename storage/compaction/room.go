@@ -27,12 +27,13 @@ func (m *Manager) room(s Store) (int64, error) { return m.roomWith(s, false) }
 
 // roomWith is Manager.room, and includes Space.Loan if "loan" is true.
 func (m *Manager) roomWith(s Store, loan bool) (int64, error) {
-	free, _, err := m.opts.FS.Space(s.Dir())
+	measure := m.opts.Room
+	if measure == nil {
+		measure = m.opts.FS.Space
+	}
+	free, _, err := measure(s.Dir())
 	if err != nil {
 		return 0, fmt.Errorf("space of %s: %w", s.Dir(), err)
-	}
-	if m.opts.Owed != nil {
-		free = max(0, free-m.opts.Owed())
 	}
 	room := int64(float64(free) * usable)
 	if spare, limits := m.spare(loan); limits {

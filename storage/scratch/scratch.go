@@ -38,6 +38,8 @@ var ErrNoRoom = errors.New("temporary files may take at most half of the free di
 type Folder struct {
 	fs  vfs.FS
 	dir string
+	// Space measures the folder's volume. It is fs.Space unless the user replaces it before the first call.
+	Space func(dir string) (free, total int64, err error)
 	// naming is held while a file has a name, because all files have the same.
 	naming longlock.Disk
 	// used is the size of all open files in bytes.
@@ -49,12 +51,12 @@ func New(fsys vfs.FS, dir string) *Folder {
 	if _, err := fsys.Stat(path.Join(dir, Name)); err == nil {
 		_ = fsys.Remove(path.Join(dir, Name)) // a crash has left this empty file, which Create would replace anyway
 	}
-	return &Folder{fs: fsys, dir: dir}
+	return &Folder{fs: fsys, dir: dir, Space: fsys.Space}
 }
 
 // checkRoom returns an error unless the files may grow by n bytes.
 func (d *Folder) checkRoom(n int64) error {
-	free, _, err := d.fs.Space(d.dir)
+	free, _, err := d.Space(d.dir)
 	if err == nil && d.used.Load()+n > free-n {
 		return ErrNoRoom
 	}

@@ -48,6 +48,7 @@ type Store struct {
 	rows         *RowCache // nil for none
 	truncations  atomic.Int64
 	revision     atomic.Uint64
+	lastRecord   atomic.Uint64
 	// The lock "adopting" is held while imported or streamed SSTables become live and are indexed. It must be taken before all other
 	// locks. Set.KeepBuilt takes it as a shared lock.
 	adopting sync.RWMutex

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -297,9 +298,17 @@ func (tr *Service) examine(t *schema.Table, dir string, d sstable.Descriptor, o 
 
 // importTables brings checked SSTables into the table's folder under new names, and calls the callback "publish" to make them live.
 func (tr *Service) importTables(ctx context.Context, st *table.Store, from string, tables []manifest.Written, publish func([]manifest.Written) error) error {
+	var pieces []manifest.Written
+	// A restore has divided its SSTables already, and knows them by their content if it is repeated.
+	if !strings.HasPrefix(from, path.Join(st.Dir, stagingDir)) {
+		var err error
+		if pieces, tables, err = tr.bringLarge(ctx, st, from, tables); err != nil {
+			return err
+		}
+	}
 	added, err := st.Bring(ctx, from, tables)
 	if err != nil {
-		return err
+		return errors.Join(err, st.RemoveUnused(pieces))
 	}
 	// Build the index files now, because schema changes are blocked during the later step that makes the SSTables live.
 	if len(st.Current().Attached) > 0 {
@@ -307,5 +316,6 @@ func (tr *Service) importTables(ctx context.Context, st *table.Store, from strin
 			tr.tables.Prepare(st, w)
 		}
 	}
+	added = append(added, pieces...)
 	return tr.makeLive(ctx, st, added, func() error { return publish(added) })
 }

@@ -39,9 +39,12 @@ func (tr *Service) Incoming(id schema.UUID) (*Incoming, error) {
 
 // Room returns how many more bytes can be written to the data directories while leaving enough space for flushes.
 func (in *Incoming) Room() (int64, error) {
-	free, _, err := in.service.root.FS.Space(in.service.root.Dir)
-	return free - in.service.host.OwedBytes(), err
+	room, _, err := in.service.host.Room(in.service.root.Dir)
+	return room, err
 }
+
+// Largest returns the size in bytes above which the sender must divide an SSTable, or 0 for no limit.
+func (in *Incoming) Largest() int64 { return in.service.largest(in.store) }
 
 // Receive writes the files of one SSTable. It calls the callback "fill" with a Sink, to which the callback must pass the pieces of the
 // files. If Receive succeeds, the caller must call the returned function "keep", which syncs and indexes the SSTable and may take long.

@@ -29,12 +29,13 @@ type Outgoing struct {
 	service *Service
 	// tables[i] is the SSTable that Parts[i] describes. The Outgoing holds a reference to each of these SSTables until Release is called.
 	tables []table.SSTable
-	ranges token.Ranges
+	// pieces[i] is the piece of tables[i] that Parts[i] describes.
+	pieces []sstable.Piece
 }
 
 // Outgoing flushes a table and returns its SSTables that have data in the given ranges. If the parameter "whole" is true, an SSTable that
-// lies completely inside the ranges is sent unchanged.
-func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ranges, whole bool) (*Outgoing, error) {
+// lies completely inside the ranges is sent unchanged. The parameter "largest" is the receiver's Incoming.Largest.
+func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ranges, whole bool, largest int64) (*Outgoing, error) {
 	st, err := tr.find(id)
 	if err != nil {
 		return nil, err
@@ -42,7 +43,7 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 	if err := tr.host.Flush(ctx, id); err != nil {
 		return nil, err
 	}
-	o, v := &Outgoing{service: tr, ranges: ranges}, st.Acquire()
+	o, v := &Outgoing{service: tr}, st.Acquire()
 	defer v.Release()
 	// Send the largest SSTables first, so that several connections finish at about the same time.
 	tables := slices.SortedFunc(slices.Values(v.SSTables), func(a, b table.SSTable) int {
@@ -50,27 +51,23 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 	})
 	for i := range tables {
 		t := &tables[i]
-		share, err := t.Reader().Share(ranges)
+		pieces, err := piecesOf(t.Reader(), t.SizeWithoutIndexes(), ranges, largest)
 		if err != nil {
 			o.Release()
 			return nil, err
 		}
-		if share == 0 {
-			continue
+		for _, piece := range pieces {
+			// Only a table that uses ColumnCompressor proves that the receiver can read such files.
+			asItIs := whole && piece.Share == 1 && (!t.Reader().ByColumn() || st.Schema().Options.ByColumn())
+			p := Part{manifest.Written{Descriptor: t.Descriptor(), Level: t.Level(), RepairedAt: t.RepairedAt()}, asItIs, t.Size()}
+			if !p.Whole {
+				p.Bytes = max(int64(piece.Share*float64(t.SizeWithoutIndexes())), 1) + int64(piece.Share*float64(t.Reader().Growth(st.Schema())))
+				p.Descriptor = tr.rewritten(t.Reader())
+			}
+			// Hold cannot fail, because the state v still references the SSTable.
+			t.Hold()
+			o.Parts, o.tables, o.pieces = append(o.Parts, p), append(o.tables, *t), append(o.pieces, piece)
 		}
-		// Only a table that uses ColumnCompressor proves that the receiver can read such files.
-		asItIs := whole && share == 1 && (!t.Reader().ByColumn() || st.Schema().Options.ByColumn())
-		p := Part{manifest.Written{Descriptor: t.Descriptor(), Level: t.Level(), RepairedAt: t.RepairedAt()}, asItIs, max(int64(share*float64(t.SizeWithoutIndexes())), 1)}
-		if p.Whole {
-			p.Bytes = t.Size()
-		} else {
-			p.Bytes += int64(share * float64(t.Reader().Growth(st.Schema())))
-			needs := t.Reader().Needs() // the receiver may keep expiry times after 2038, even if this node does not
-			p.Descriptor.Version, p.Descriptor.Format = needs.Version(tr.root.VersionFor(needs)), "big"
-		}
-		// Hold cannot fail, because the state v still references the SSTable.
-		t.Hold()
-		o.Parts, o.tables = append(o.Parts, p), append(o.tables, *t)
 	}
 	return o, nil
 }
@@ -84,11 +81,7 @@ func (o *Outgoing) Send(i int, sink sstable.Sink) error {
 	case t.Err != nil:
 		return t.Err
 	}
-	return t.Projection.SendPart(o.ranges, p.Descriptor.Version, sstable.WriterOptions{
-		ExpectedKeys:    int64(float64(t.Reader().EstimatedKeys())*float64(p.Bytes)/float64(t.SizeWithoutIndexes()+t.Reader().Growth(t.Projection.Table()))) + 1,
-		ColumnIndexSize: o.service.host.ColumnIndexSize, Level: int32(p.Level), RepairedAt: p.RepairedAt, HostID: o.service.root.HostID,
-		Columns: o.service.host.Columns,
-	}, sink)
+	return o.service.sendPiece(t.Reader(), t.Projection, o.pieces[i], p.Written, sink)
 }
 
 // Release lets go of the files. Call it once, after the last Send has returned.

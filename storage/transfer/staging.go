@@ -68,6 +68,9 @@ func (s *Staging) Occupied() bool {
 	return holdsNewer(s.store, newest)
 }
 
+// Largest returns the size in bytes above which an SSTable must be divided before it is sent, or 0 for no limit.
+func (s *Staging) Largest() int64 { return s.service.largest(s.store) }
+
 // Begun reports whether some attempt of the job has begun, and the job has not ended.
 func (s *Staging) Begun() bool { return s.has(path.Dir(s.dir)) }
 
@@ -179,8 +182,7 @@ func (s *Staging) put(name string, size int64, r io.Reader) error {
 		return err
 	}
 	fsys := s.service.root.FS
-	free, _, err := fsys.Space(s.dir)
-	if room := max(free-s.service.host.OwedBytes(), 0); err == nil && room < size {
+	if room, _, err := s.service.host.Room(s.dir); err == nil && room < size {
 		return fmt.Errorf("%s needs %d bytes, but the disk has only %d free", name, size, room)
 	}
 	partial := path.Join(s.dir, name+partialMark+rand.Text())

@@ -35,8 +35,8 @@ type Host struct {
 	Steady func(st *table.Store, f func() error) error
 	// RebuildIndexes stops the use of a store's classic indexes until they are built again.
 	RebuildIndexes func(*table.Store)
-	// OwedBytes returns the disk space that flushing the memtables may need, less what the undo window would give up.
-	OwedBytes func() int64
+	// Room returns the space that new SSTables may take in a folder, and the size of its volume, in bytes.
+	Room func(dir string) (room, total int64, err error)
 
 	Partitioner     token.Partitioner
 	ColumnIndexSize int // in bytes

@@ -42,6 +42,7 @@ type mark struct {
 	Bases   []*base           `json:"bases,omitempty"`
 	Dropped []schema.UUID     `json:"dropped,omitempty"`
 	Shares  map[string]*Share `json:"shares,omitempty"`
+	Tally   *tally            `json:"tally,omitempty"`
 }
 
 // base is what a table had on the disk at a mark.

@@ -78,6 +78,9 @@ type copier struct {
 	// replayed holds the rows from the log that are in no SSTable yet.
 	replayed *memtable.Table
 	scratch  row.Row
+	// next is the number of the next log record to read, and "gaps" holds the table's gaps that may lie ahead.
+	next uint64
+	gaps []gap
 }
 
 func (c *copier) run(ctx context.Context) error {
@@ -196,28 +199,32 @@ func (c *copier) write(ctx context.Context, needs sstable.Needs, o sstable.Write
 }
 
 // errEnough ends the reading of a segment.
-var errEnough = errors.New("the record lies after the mark")
+var errEnough = errors.New("the copy needs no further record of the segment")
 
 // replay writes the table's log records from the base up to the mark to SSTables.
 func (c *copier) replay(ctx context.Context) error {
-	c.replayed = memtable.New(c.table)
-	for next := c.base.From; next <= c.sequence; {
-		first := next
+	c.replayed, c.next, c.gaps = memtable.New(c.table), c.base.From, c.keeper.gapsOf(c.table.ID)
+	for c.skipGaps(); c.next <= c.sequence; {
+		first := c.next
 		err := c.keeper.readSegment(first, func(r commitlog.Record) error {
-			if r.Sequence != next {
+			if r.Sequence != c.next {
 				return nil
 			}
-			if next > c.sequence {
+			if err := c.apply(ctx, r.Body); err != nil {
+				return err
+			}
+			c.next++
+			c.skipGaps()
+			if c.next != r.Sequence+1 || c.next > c.sequence {
 				return errEnough
 			}
-			next++
-			return c.apply(ctx, r.Body)
+			return nil
 		})
 		if err = cmp.Or(ctx.Err(), err); err != nil && !errors.Is(err, errEnough) {
 			return err
 		}
-		if next == first {
-			return fmt.Errorf("record %d of the commit log is missing or damaged: %w", next, commitlog.ErrCorrupt)
+		if c.next == first {
+			return fmt.Errorf("record %d of the commit log is missing or damaged: %w", first, commitlog.ErrCorrupt)
 		}
 	}
 	return c.flush(ctx)

@@ -20,6 +20,9 @@ type marker struct {
 	revision uint64
 	stores   map[*table.Store]uint64
 	shares   map[string]*Share
+	// tallied is the record after which the next tally begins, and talliedSegment names the segment that has it.
+	tallied        uint64
+	talliedSegment string
 }
 
 // SetSchema must be called before the engine takes a schema.
@@ -47,7 +50,7 @@ func (k *Keeper) Mark() {
 	if !begins && m.At-mr.looked > Slack.Microseconds() {
 		m.Stalled = mr.looked
 	}
-	differs := begins || m.Sequence != mr.sequence || len(m.Bases)+len(m.Dropped)+len(m.Shares) > 0
+	differs := begins || m.Tally != nil || m.Sequence != mr.sequence || len(m.Bases)+len(m.Dropped)+len(m.Shares) > 0
 	mr.looked, mr.sequence = before, m.Sequence
 
 	k.mu.Lock()
@@ -76,6 +79,7 @@ func (k *Keeper) look(begins bool) (m mark, held table.Held) {
 	if begins || tables.Revision() != mr.revision {
 		held = k.takeBases(&m)
 	}
+	k.takeTally(&m, begins)
 	// A node gains a range after its rows have come, and loses it before they go. So it has the rows of what it serves both before and after.
 	m.Shares = mr.changedShares(before, k.opts.Shares())
 	return m, held

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/internal/wake"
@@ -25,17 +26,23 @@ const (
 	largestChapter = 16 << 20
 )
 
-// Yielding returns how many bytes the history would give up for the volume of the data, and for that of the commit log. The engine counts
-// these bytes as free. A nil Keeper has none.
-func (k *Keeper) Yielding() (data, log int64) {
+// Yielding returns how many bytes the history would give up on the volume of a folder, given the size of that volume. A volume of the same
+// size is taken for the same volume. A nil Keeper has no history.
+func (k *Keeper) Yielding(dir string, total int64) (bytes int64) {
 	if k == nil {
-		return 0, 0
+		return 0
 	}
-	data, log = k.tableBytes.Load(), k.logBytes.Load()
-	if k.oneVolume.Load() {
-		return data + log, data + log
+	dataTotal, isLog := k.dataTotal.Load(), dir == k.host.LogDir
+	if isLog || total == k.logTotal.Load() {
+		bytes = k.logBytes.Load()
 	}
-	return data, log
+	switch {
+	case dir == k.host.Root.Dir || total == dataTotal:
+		bytes += k.tableBytes.Load()
+	case total < dataTotal && !isLog && strings.HasPrefix(dir, k.host.Root.Dir+"/"): // this is one of several data directories
+		bytes += int64(float64(k.tableBytes.Load()) * float64(total) / float64(dataTotal))
+	}
+	return bytes
 }
 
 // NoteSpace tells the Keeper of a measurement of a volume, so that the history gives way sooner than at the next mark. It does not block.
@@ -54,9 +61,10 @@ func (k *Keeper) room() (bytes int64, known bool) {
 	if dataErr != nil || logErr != nil {
 		return 0, false
 	}
-	k.oneVolume.Store(dataTotal == logTotal) // a volume of the same size is taken for the same volume
+	k.dataTotal.Store(dataTotal)
+	k.logTotal.Store(logTotal)
 	above := func(free, total, kept int64) int64 { return max(free-total/freePart, (free-leastFree-kept)/2) }
-	onData, onLog := k.Yielding()
+	onData, onLog := k.Yielding(k.host.Root.Dir, dataTotal), k.Yielding(k.host.LogDir, logTotal)
 	now := k.opts.Now()
 	dataFree += k.lateOnData.update(now, dataFree, dataTotal, onData)
 	logFree += k.lateOnLog.update(now, logFree, logTotal, onLog)

@@ -5,7 +5,7 @@
 // the first log record that they lack. So a table's state at a mark is its last base, plus its log records up to the mark.
 //
 // Marks are saved in chapters, which are journals that begin with a base of every table. The engine offers each SSTable and log segment
-// to the Keeper before it deletes them, and the Keeper links those that a chapter needs into a subfolder. Nothing else is done for a write.
+// to the Keeper before it deletes them, and the Keeper links those that a chapter needs into a subfolder. A write only notes its number in its table.
 // A crash loses only the end of a chapter, and a missing file only makes some times unavailable.
 package undo
 
@@ -83,9 +83,9 @@ type Keeper struct {
 	dir string
 	// schema is the schema that the engine has, or is about to take.
 	schema atomic.Pointer[schema.Snapshot]
-	// tableBytes and logBytes are the sizes of the kept SSTables and segments. oneVolume says that both lie on the same volume.
+	// tableBytes and logBytes are the sizes of the kept SSTables and segments. dataTotal and logTotal are those of their volumes.
 	tableBytes, logBytes atomic.Int64
-	oneVolume            atomic.Bool
+	dataTotal, logTotal  atomic.Int64
 
 	marker   marker
 	saver    saver

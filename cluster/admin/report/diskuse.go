@@ -20,7 +20,7 @@ func (rep *Reporter) noteDisks(ctx context.Context, f *checkup.Facts) (err error
 		return nil
 	}
 	f.Disks = sliceutil.Map(rep.diskMetrics(), func(d metrics.Disk) checkup.Disk { return checkup.Disk(d) })
-	if f.Room, _, err = rep.opts.FS.Space(rep.opts.Dir); err != nil {
+	if f.Room, _, err = rep.opts.Engine.Space(rep.opts.Dir); err != nil {
 		return err
 	}
 	sampling, cancel := context.WithTimeout(ctx, sampleTime)

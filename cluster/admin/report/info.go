@@ -82,6 +82,11 @@ func (rep *Reporter) caches(stats *storage.EngineStats) (key, row, chunk operati
 // cacheKeyShare gives the fraction of the SSTable cache that holds keys, as a divisor: 8 means one eighth.
 const cacheKeyShare = 8
 
+// Space is storage.Engine.Space.
+func (rep *Reporter) Space(dir string) (free, total int64, err error) {
+	return rep.opts.Engine.Space(dir)
+}
+
 // DiskUsage returns two sizes in bytes. The used space is the size of all SSTables and memtables. The total space is the size of the
 // SSTables plus the free space on the disk.
 func (rep *Reporter) DiskUsage() (used, total int64, err error) {
@@ -89,7 +94,7 @@ func (rep *Reporter) DiskUsage() (used, total int64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	free, _, err := rep.opts.FS.Space(rep.opts.Dir)
+	free, _, err := rep.opts.Engine.Space(rep.opts.Dir)
 	return load + rep.opts.Engine.MemoryBytes(), load + free, err
 }
 

@@ -45,6 +45,7 @@ func (rep *Reporter) Metrics() *metrics.Node {
 func (rep *Reporter) diskMetrics() (all []metrics.Disk) {
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(append(rep.opts.Disks.Dirs(), rep.opts.Storage.CommitLogDir)))) {
 		if free, total, err := rep.opts.Disks.FS.Space(dir); dir != "" && rep.opts.Dir != "" && err == nil {
+			free += rep.opts.Engine.Undo().Yielding(dir, total) // Engine.Space would add up the data directories
 			all = append(all, metrics.Disk{Dir: dir, Free: free, Total: total})
 		}
 	}

@@ -20,7 +20,6 @@ import (
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // Options name what a Reporter needs.
@@ -47,7 +46,6 @@ type Options struct {
 
 	// These values come from node.Options, which describes them.
 	Dir         string
-	FS          vfs.FS
 	Listen      netip.AddrPort
 	Log         *slog.Logger
 	Partitioner token.Partitioner

@@ -40,7 +40,7 @@ func (in *Inspector) OwnVitals() operations.Vitals {
 	}
 	if !v.InMemory {
 		// If the disk fails, its free space is reported as 0.
-		v.DiskFree, _, _ = rep.opts.FS.Space(rep.opts.Dir)
+		v.DiskFree, _, _ = rep.opts.Engine.Space(rep.opts.Dir)
 	}
 	v.Hints = rep.hintBytes()
 	// The error is ignored. It means that the node keeps its data only in memory, and so has no compactions.

@@ -35,6 +35,8 @@ type Options struct {
 	Folder *format.Folder
 	// Find returns a node's address, whether it is up, and whether it is still in the cluster.
 	Find func(id schema.UUID) (addr netip.AddrPort, up, known bool)
+	// Space returns the free space and the size of a folder's volume; nil means FS.Space.
+	Space func(dir string) (free, total int64, err error)
 	// Owed, unless nil, returns how many bytes of the disk the node needs to flush its memtables.
 	Owed func() int64
 	// Window is the setting max_hint_window. Once the oldest hint for a node has this age, no more hints are stored for that node.
@@ -55,6 +57,9 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
+	if o.Space == nil {
+		o.Space = o.FS.Space
+	}
 	o.Window = cmp.Or(o.Window, time.Duration(tuning.HintWindow.Default))
 	o.FlushPeriod = cmp.Or(o.FlushPeriod, 10*time.Second)
 	o.FileBytes = cmp.Or(o.FileBytes, 128<<20)

@@ -32,9 +32,9 @@ const (
 // measureRoom sets how many more bytes of hints may be stored. It returns the size of the hint files, and the room for hints.
 func (k *Keeper) measureRoom() (stored, room int64) {
 	stored = sliceutil.Sum(k.files, func(f *file) int64 { return f.size })
-	free, total, err := k.opts.FS.Space(k.opts.Dir)
+	free, total, err := k.opts.Space(k.opts.Dir)
 	if errors.Is(err, fs.ErrNotExist) { // the first flush creates the folder
-		free, total, err = k.opts.FS.Space(path.Dir(k.opts.Dir))
+		free, total, err = k.opts.Space(path.Dir(k.opts.Dir))
 	}
 	if room = stored + free - min(total/reservePart, maxReserve); err != nil {
 		room = math.MaxInt64 // no hint is given up because the free space is unknown

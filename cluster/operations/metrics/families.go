@@ -55,7 +55,7 @@ func (w *writer) node(n *Node) {
 
 	disks := groupOf(w, "cassandra_storage_filesystem_", n.Disks, func(d *Disk) string { return label("spec", d.Dir) })
 	disks.gauge("bytes_total", "bytes_total", "Size of the volume.", func(x *Disk) int64 { return x.Total })
-	disks.gauge("usable_bytes", "usable_bytes", "Free bytes of the volume.", func(x *Disk) int64 { return x.Free })
+	disks.gauge("usable_bytes", "usable_bytes", "Free bytes of the volume, with the undo history, which gives way.", func(x *Disk) int64 { return x.Free })
 }
 
 func (w *writer) requests(n *Node) {

@@ -253,6 +253,7 @@ func (ops *Service) Restore(ctx context.Context, r operations.RestoreStep) (stat
 		state.Occupied, state.Begun = area.Occupied(), area.Begun()
 	case operations.RestoreBegin:
 		state.Staged, state.Imported, err = area.Begin(ctx)
+		state.Largest = area.Largest()
 	case operations.RestoreImport:
 		var release func()
 		if release, err = ops.opts.Members.HoldStreams(t); err != nil {

@@ -73,6 +73,6 @@ func (mb *Service) gatherTime() time.Duration {
 // hasRoom reports whether the node could store all its data once more.
 func (mb *Service) hasRoom() bool {
 	load, unknown := mb.opts.Store.Load()
-	free, _, err := mb.opts.FS.Space(mb.opts.Dir)
+	free, _, err := mb.opts.Engine.Space(mb.opts.Dir)
 	return unknown == nil && err == nil && free > load
 }

@@ -76,6 +76,7 @@ func (s *Service) Pull(ctx context.Context, from netip.AddrPort, host schema.UUI
 }
 
 func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)) error {
+	wants = slices.Clone(wants)
 	tables := make([]*transfer.Incoming, len(wants))
 	for i, w := range wants {
 		var err error
@@ -83,6 +84,7 @@ func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)
 			return err
 		}
 		defer tables[i].Close()
+		wants[i].Largest = tables[i].Largest()
 	}
 	if err := r.receive(ctx, tables, wants, committed); err != nil || ctx.Err() != nil {
 		return cmp.Or(ctx.Err(), err)

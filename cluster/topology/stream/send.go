@@ -171,7 +171,7 @@ func (c *Conn) prepare(wants []Want) ([][]transfer.Part, error) {
 	x.tables = make([]*transfer.Outgoing, len(wants))
 	parts := make([][]transfer.Part, len(wants))
 	for i, w := range wants {
-		out, err := o.Engine.Transfers().Outgoing(x.ctx, w.Table, w.Ranges, !o.NoEntire)
+		out, err := o.Engine.Transfers().Outgoing(x.ctx, w.Table, w.Ranges, !o.NoEntire, w.Largest)
 		if errors.Is(err, storage.ErrUnknownTable) {
 			continue
 		}

@@ -84,6 +84,8 @@ type Plan struct {
 type Want struct {
 	Table  schema.UUID  `json:"table"`
 	Ranges token.Ranges `json:"ranges"`
+	// Largest is transfer.Incoming.Largest. The session fills it in.
+	Largest int64 `json:"largest,omitempty"`
 }
 
 // Failure is the reason why the other node ended a session.

@@ -153,7 +153,7 @@ func smallPair(t testing.TB, s Settings) (*pair, *vfs.Mem) {
 }
 
 func (p *pair) pull(ctx context.Context, ranges token.Ranges) error {
-	return p.receiver.Pull(ctx, p.address, schema.UUID{}, Plan{}, []Want{{table.ID, ranges}}, func(int) {})
+	return p.receiver.Pull(ctx, p.address, schema.UUID{}, Plan{}, []Want{{Table: table.ID, Ranges: ranges}}, func(int) {})
 }
 
 func rowsOf(t *testing.T, e *storage.Engine, ranges token.Ranges) (rows []string) {
@@ -366,7 +366,7 @@ func TestWaiting(t *testing.T) {
 // FuzzRequests gives a sender lines of JSON as messages, and then as raw bytes.
 func FuzzRequests(f *testing.F) {
 	p, _ := smallPair(f, Settings{})
-	prepare, _ := json.Marshal(message{Kind: kindPrepare, Wants: []Want{{table.ID, twoEnds}}})
+	prepare, _ := json.Marshal(message{Kind: kindPrepare, Wants: []Want{{Table: table.ID, Ranges: twoEnds}}})
 	f.Add([]byte(`{"kind":"INIT","control":true}` + "\n" + string(prepare) + "\n" + `{"kind":"FILE"}` + "\n" + `{"kind":"FILE","file":9}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var in bytes.Buffer

@@ -73,6 +73,8 @@ type receiver struct {
 	node  *node
 	share spans
 	has   *ledger
+	// largest is operations.RestoreState.Largest.
+	largest int64
 }
 
 // ledger lists the files that a node must have when it imports a table.
@@ -216,7 +218,7 @@ func (d *delivery) download(ctx context.Context, s *input) (err error) {
 }
 
 // sendPart sends receivers with the same token ranges their part of some SSTables, as SSTables named after the given id. If that part is
-// all of a single SSTable, its files are sent unchanged.
+// all of a single SSTable, and is not too large, its files are sent unchanged.
 func (d *delivery) sendPart(ctx context.Context, to []receiver, from []*input, id string) error {
 	share := to[0].share
 	from = sliceutil.Filter(from, func(s *input) bool { return share.overlap(s.bounds()) })
@@ -230,7 +232,8 @@ func (d *delivery) sendPart(ctx context.Context, to []receiver, from []*input, i
 		// A table with dropped columns is always rewritten, because the table in the target cluster may not know which columns were
 		// dropped. So is a copy under another name, because the files name the original's types and indexes.
 		rewrite := len(d.table.Dropped)+len(d.table.Readded) > 0 || s.original != nil
-		if !rewrite && (readsColumns || !s.reader.ByColumn()) {
+		tooLarge := slices.ContainsFunc(to, func(r receiver) bool { return r.largest > 0 && s.size() > r.largest })
+		if !rewrite && !tooLarge && (readsColumns || !s.reader.ByColumn()) {
 			return d.send(ctx, to, s.local, s.reader.Descriptor(), id)
 		}
 	}

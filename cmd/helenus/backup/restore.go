@@ -244,7 +244,7 @@ func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables [
 		var to []receiver
 		for j, n := range r.cluster.nodes {
 			if _, has := slices.BinarySearch(states[j].Staged, d.receipt()); !has && !states[j].Imported {
-				to = append(to, receiver{n, shares[j], ledgers[j]})
+				to = append(to, receiver{n, shares[j], ledgers[j], states[j].Largest})
 			}
 		}
 		if err := d.deliver(ctx, to); err != nil {
