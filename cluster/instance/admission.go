@@ -159,11 +159,8 @@ const unrecordedWindow = "24h"
 // keepUndoWindow gives the node the undo window of its last start, if the settings name none.
 func keepUndoWindow(cfg *config.Config, o *node.Options) error {
 	name := tuning.UndoWindow.Name
-	if cfg.Protections.Names(name) {
-		return nil
-	}
 	if !cfg.Protections.IsKept(name) {
-		if o.Dir == "" || cfg.Tuning.Of(tuning.UndoWindow) > 0 || !undo.Exists(o.FS, o.Storage.LogDir(o.Dir)) {
+		if o.Dir == "" || cfg.Protections.Names(name) || cfg.Tuning.Of(tuning.UndoWindow) > 0 || !undo.Exists(o.FS, o.Storage.LogDir(o.Dir)) {
 			return nil
 		}
 		o.Log.Warn("The node has an undo history but no undo_window, and goes on with " + unrecordedWindow + ". Set that to 0s to delete the history")

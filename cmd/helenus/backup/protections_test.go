@@ -107,7 +107,7 @@ func TestRestoreIntoOlderCluster(t *testing.T) {
 			r := startRig(t, 1, "")
 			c := r.connect()
 			c.nodes[0].Logins = nil
-			err := Restore(harness.Context(t), c, store, m, RestoreOptions{Jobs: 1, TempDir: t.TempDir(), Report: quiet()})
+			err := (&restorer{cluster: c, store: store, manifest: m}).checkProtections(harness.Context(t), m)
 			if before == "" {
 				r.must(err)
 			} else {
