@@ -31,6 +31,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 			"order_id,v,V\n1,a,b\n":                           "twice",
 			"v\na\n":                                          "lacks the column order_id",
 			"order_id,v\n1,\xe9\n":                            "--encoding",
+			"\xff\xfev\x00\x3d\xd8\n\x00":                     "damaged",
 			"order_id,v\nNA,a\n":                              "--null",
 			"order_id,v\n1,a\\\"b\n":                          "COPY FROM",
 			"order_id,v\n1\n":                                 `"line":2,"reason":"the row has 1 fields`,

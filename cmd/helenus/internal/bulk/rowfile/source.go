@@ -19,7 +19,6 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/parquetfile"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/internal/textfile"
 )
 
 // ReadOptions say how files are read.
@@ -238,16 +237,14 @@ func (s *Source) finish(rec Record) Record {
 		s.spare = nil
 	}
 	if !utf8.ValidString(rec.Raw) {
-		rec.Problem = errors.New("the row is not UTF-8: name the file's encoding, as in --encoding cp1252")
+		rec.Problem = errors.New("the row is damaged, or is not UTF-8: name the file's encoding, as in --encoding cp1252")
 	}
 	return rec
 }
 
 func (s *Source) openText(content io.Reader) error {
-	if e, _ := csvtext.Encoding(s.options.Encoding); e != nil {
-		content = e.NewDecoder().Reader(content)
-	}
-	text := bufio.NewReaderSize(textfile.NewReader(content), readAhead)
+	e, _ := csvtext.Encoding(s.options.Encoding)
+	text := bufio.NewReaderSize(csvtext.Decode(content, e), readAhead)
 	head, err := text.Peek(512)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -58,11 +57,7 @@ func (p *plan) newSource(name string, next func() (string, error)) *source {
 }
 
 func (p *plan) fileSource(f *os.File) *source {
-	var r io.Reader = f
-	if p.encoding != nil {
-		r = p.encoding.NewDecoder().Reader(f)
-	}
-	return p.newSource(f.Name(), script.NewLines(r).Next)
+	return p.newSource(f.Name(), script.NewLines(csvtext.Decode(f, p.encoding)).Next)
 }
 
 // topRows limits the search for the header to this many rows at the top of a file.
@@ -136,7 +131,7 @@ func (s *source) isEmpty(rec csvtext.Record) bool {
 // check returns what is wrong with the shape of a row, with the likely cause.
 func (s *source) check(rec csvtext.Record) error {
 	if !utf8.ValidString(rec.Raw) {
-		return errors.New("The row is not UTF-8. Name the file's encoding, as in ENCODING = 'cp1252'")
+		return errors.New("The row is damaged, or is not UTF-8. Name the file's encoding, as in ENCODING = 'cp1252'")
 	}
 	if len(rec.Fields) != len(s.order) || strings.Join(rec.Fields[len(s.columns):], "") != "" {
 		advice := cmp.Or(s.headerAdvice, s.EscapeAdvice(rec.Raw))
