@@ -146,8 +146,6 @@ func TestDoubtsAreNamed(t *testing.T) {
 			{"\"k\",\"v\"\n\"1\",\"\"\n", `""`, "", `{"v": null}`},
 			{"k,v\n1,a", "", "no line end", `{"v": "a"}`},
 			{"k,at\n1,2024-01-31 10:00:00.1234\n", "", "milliseconds", `{"v": null}`},
-			{"k,v\n1,a\\\\b\r\n", "", "COPY TO", `{"v": "a\\\\b"}`},
-			{"k,v\n1,a\\\\b\n1,a\\b\n", "", "", `{"v": "a\\b"}`},
 			{"k,v\n", "", "no rows", ""},
 		} {
 			b.run("TRUNCATE k.t")
@@ -344,6 +342,29 @@ func TestLaterRowWinsInTransactions(t *testing.T) {
 			if got, want := b.json(fmt.Sprint("SELECT JSON * FROM k.full", i)), b.json(fmt.Sprint("SELECT JSON * FROM k.off", i)); got != want {
 				t.Errorf("%s\ninstead of\n%s", got, want)
 			}
+		}
+	})
+}
+
+func TestEscapesOfCopyNeedADecision(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (k int PRIMARY KEY, v text, w text)")
+		for rows, doubtful := range map[string]bool{
+			`1,a\\b,c`: true, `1,a\\b,""`: true, `1,a\\b,c\d`: false, `1,a\\b,"c""d"`: false, "1,a\\b,c\n" + `1,a\\b,c`: false,
+		} {
+			b.run("TRUNCATE k.t")
+			b.write("a.csv", "k,v,w\r\n"+rows+"\r\n")
+			l := b.load("t", "a.csv")
+			if got := b.outcome(l); strings.Contains(got, "--keep-backslashes") != doubtful {
+				t.Errorf("%s: %s", rows, got)
+			}
+			if doubtful {
+				b.shows("SELECT JSON v FROM k.t", "")
+				l.Read.KeepBackslashes = true
+				b.counts(l, 1, 0)
+			}
+			b.shows("SELECT JSON v FROM k.t", `{"v": "a\\\\b"}`)
 		}
 	})
 }

@@ -40,6 +40,7 @@ func LoadCommand() *cobra.Command {
 	f.StringSliceVar(&l.Read.Skip, "skip-columns", nil, "columns of the files to leave out")
 	f.IntVar(&l.Read.SkipLines, "skip-lines", 0, "lines to leave out at the top of each file")
 	f.StringVar(&l.Read.Encoding, "encoding", "", "code page of the text, such as cp1252 (default: Unicode)")
+	f.BoolVar(&l.Read.KeepBackslashes, "keep-backslashes", false, "store the backslashes of CSV as they stand, although they look like the escapes of COPY TO")
 	f.StringVar(&l.Style.DecimalSep, "decimal-separator", "", "what precedes the fraction of a number (default: a point)")
 	f.StringVar(&l.Style.ThousandsSep, "thousands-separator", "", "what groups the digits of a number")
 	f.StringVar(&l.Style.TimeFormat, "time-format", "", "format of times besides ISO 8601, such as %d/%m/%Y, or their unit: s, ms, us or ns")

@@ -94,8 +94,11 @@ func (c *csvSource) next() (Record, error) {
 			continue
 		}
 		c.noteDoubts(r)
-		c.noteEscapes(r)
-		return c.finish(c.convert(r)), nil
+		rec := c.convert(r)
+		if c.mayBeEscaped(r) {
+			rec.Problem = cmp.Or(rec.Problem, errMayBeEscaped)
+		}
+		return c.finish(rec), nil
 	}
 }
 
@@ -110,18 +113,24 @@ func (c *csvSource) noteDoubts(r csvtext.Record) {
 	}
 }
 
-// noteEscapes doubts the dialect of a file as long as each of its backslashes may be an escape character, as COPY TO writes them.
-func (c *csvSource) noteEscapes(r csvtext.Record) {
-	const doubt = "its backslashes look like the escapes of COPY TO, but are stored as they stand. If COPY TO has written it, load it with COPY FROM"
-	if c.standard || !strings.Contains(r.Raw, `\`) {
-		return
+var errMayBeEscaped = errors.New("its backslashes look like the escapes of COPY TO. If COPY TO has written the file, load it with COPY FROM. " +
+	"Otherwise give --keep-backslashes")
+
+// mayBeEscaped reports whether a row has backslashes, and COPY TO may have written all rows with backslashes so far.
+func (c *csvSource) mayBeEscaped(r csvtext.Record) bool {
+	if c.standard || c.options.KeepBackslashes || !strings.Contains(r.Raw, `\`) {
+		return false
 	}
-	// COPY TO doubles no quote, and writes a backslash only before a backslash or a quote.
-	if rest := withoutEscapes.Replace(r.Raw); strings.Contains(rest, `\`) || strings.Contains(rest, `""`) {
-		c.standard, c.Doubts = true, slices.DeleteFunc(c.Doubts, func(d string) bool { return d == doubt })
-	} else if !slices.Contains(c.Doubts, doubt) {
-		c.Doubts = append(c.Doubts, doubt)
+	emptyTexts := 0
+	for i, quoted := range r.Quoted {
+		if quoted && r.Fields[i] == "" {
+			emptyTexts++
+		}
 	}
+	// COPY TO writes a backslash only before a backslash or a quote, and two quotes only for an empty text.
+	rest := withoutEscapes.Replace(r.Raw)
+	c.standard = r.Problem == nil && (strings.Contains(rest, `\`) || strings.Count(rest, `""`) > emptyTexts)
+	return !c.standard
 }
 
 var withoutEscapes = strings.NewReplacer(`\\`, "_", `\"`, "_")

@@ -33,6 +33,8 @@ type ReadOptions struct {
 	Skip []string
 	// Limit is the largest size of a row, in bytes.
 	Limit int
+	// KeepBackslashes says that no backslash in CSV is an escape of COPY TO.
+	KeepBackslashes bool `json:",omitempty"`
 }
 
 // Skips reports whether a column of a file is not loaded.
