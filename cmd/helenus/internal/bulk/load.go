@@ -41,8 +41,8 @@ type Load struct {
 	MaxRejects int64
 	// Restart ignores the progress of an interrupted run.
 	Restart bool
-	// RoundKeys lets a value of the primary key lose the digits that its type cannot store. Round lets any other whole number do so.
-	RoundKeys, Round bool
+	// RoundKeys lets a value of the primary key lose the digits that its type cannot store.
+	RoundKeys bool
 
 	// replay is nil unless the file is a change file.
 	replay *replay

@@ -201,16 +201,15 @@ func TestKeysAreRoundedOnRequest(t *testing.T) {
 	})
 }
 
-func TestWholeNumbersAreRoundedOnRequest(t *testing.T) {
+func TestWholeNumbersAreRoundedOutsideOfKeys(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		b := newBed(t, 1)
-		b.run("CREATE TABLE k.t (k int PRIMARY KEY, v float)")
-		b.write("a.csv", "k,v\n1,16777217\n")
-		l := b.load("t", "a.csv")
-		refusal := b.outcome(l) + b.json("SELECT JSON v FROM k.t")
-		l.Round = true
-		if got := b.outcome(l) + b.json("SELECT JSON v FROM k.t"); !strings.Contains(refusal, "--round") || got != `{"v": 1.6777216E7}` {
-			t.Error(refusal, got)
+		b.run("CREATE TABLE k.t (k float PRIMARY KEY, v float)")
+		b.write("a.csv", "k,v\n1,16777217\n16777217,1\n")
+		b.counts(b.load("t", "a.csv"), 1, 1)
+		b.shows("SELECT JSON v FROM k.t", `{"v": 1.6777216E7}`)
+		if b.said.Count("numbers are rounded") == 0 {
+			t.Error("there is no warning")
 		}
 	})
 }

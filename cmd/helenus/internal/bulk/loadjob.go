@@ -198,7 +198,7 @@ func nullAdvice(d valuetext.Datum, from *openInput) string {
 // setValue converts the value of the column with the given number. The parameter "guessed" is as in valuetext.Rules.
 func (j *loadJob) setValue(number int, d valuetext.Datum, guessed bool) error {
 	c, of, isKey := &j.cells[number], &j.columns[number], number < j.row.keys
-	j.converter.Rules = valuetext.Rules{Exact: isKey && !j.load.RoundKeys, RoundsWhole: isKey || j.load.Round, Guessed: guessed}
+	j.converter.Rules = valuetext.Rules{Exact: isKey && !j.load.RoundKeys, Guessed: guessed}
 	if j.converter.Warning = ""; j.converter.IsNull(of.of, d) {
 		c.value.Unset = !j.load.DeleteNulls
 		return nil

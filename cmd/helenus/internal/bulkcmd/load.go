@@ -35,7 +35,6 @@ func LoadCommand() *cobra.Command {
 	f.BoolVar(&dryRun, "dry-run", false, "with --create, only print the proposed table")
 	f.BoolVar(&l.DeleteNulls, "delete-nulls", false, "let a null delete the stored value, which makes a tombstone")
 	f.BoolVar(&l.RoundKeys, "round-keys", false, "let a key lose the digits that its type cannot store, although rows may then overwrite each other")
-	f.BoolVar(&l.Round, "round", false, "let any whole number or key lose the digits that its type cannot store")
 	f.StringSliceVar(&l.Read.Columns, "columns", nil, "names of the fields of CSV without a header")
 	f.StringSliceVar(&l.Read.Skip, "skip-columns", nil, "columns of the files to leave out")
 	f.IntVar(&l.Read.SkipLines, "skip-lines", 0, "lines to leave out at the top of each file")
@@ -74,7 +73,6 @@ func LoadCommand() *cobra.Command {
 func completeLoad(cmd *cobra.Command, l *bulk.Load, args []string) error {
 	limit, err := parseSize(cmd, "max-row-size", 1<<30)
 	l.Paths, l.Stdin, l.Read.Limit = args[1:], cmd.InOrStdin(), int(limit)
-	l.RoundKeys = l.RoundKeys || l.Round
 	_, badZone := valuetext.ParseZones(l.Style.Zones)
 	switch _, known := csvtext.Encoding(cmp.Or(l.Read.Encoding, "utf8")); {
 	case err != nil:

@@ -3,7 +3,6 @@ package valuetext
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -26,8 +25,6 @@ type Style struct {
 type Rules struct {
 	// Exact refuses a value that would be rounded. It is meant for a primary key, where rounding merges rows.
 	Exact bool
-	// RoundsWhole lets a whole number become another one. Otherwise only a fraction may be rounded.
-	RoundsWhole bool
 	// Guessed says that the column's type was inferred from other values, so the user has not asked for any conversion.
 	Guessed bool
 }
@@ -144,16 +141,8 @@ func (c *Converter) number(dst []byte, t *types.Type, s string, isText bool) (_ 
 		return out, err
 	case c.Guessed:
 		return nil, errWrongGuess(t)
-	case !c.Exact && !c.RoundsWhole && isWhole(s):
-		return nil, fmt.Errorf("the type %s would store another whole number. A column of type bigint or decimal keeps all digits, and --round drops them", t)
 	}
 	return out, c.round("numbers are rounded to the digits that the type stores")
-}
-
-// isWhole reports whether a number has neither a fraction nor an exponent.
-func isWhole(s string) bool {
-	_, fraction, _ := strings.Cut(s, ".")
-	return strings.Trim(fraction, "0") == "" && !strings.ContainsAny(s, "eE")
 }
 
 // round notes that a value loses digits, or refuses that.

@@ -46,11 +46,10 @@ func TestSpellings(t *testing.T) {
 		{of: "timestamp", written: "2024-07-01 10:00 MST", want: `"2024-07-01 17:00:00.000Z"`, style: Style{Zones: "America/Phoenix"}},
 		{of: "timestamp", written: "2024-07-01 10:00 IDT", want: `"2024-07-01 07:00:00.000Z"`, style: Style{Zones: "Asia/Jerusalem"}},
 		{of: "list<timestamp>", written: `["2024-07-01 10:00 IST"]`, want: "!several"},
-		{of: "float", written: "16777217", want: "!--round"},
-		{of: "float", written: "16777217.0", want: "!--round"},
+		{of: "float", written: "16777217", want: "1.6777216E7"},
 		{of: "float", written: "16777216", want: "1.6777216E7"},
 		{of: "float", written: "0.123456789", want: "0.12345679"},
-		{of: "double", written: "9007199254740993", want: "!--round"},
+		{of: "double", written: "9007199254740993", want: "9.007199254740992E15"},
 		{of: "date", written: "01/02/2024", want: "!--time-format"},
 		{of: "date", written: "01/02/2024", want: `"2024-02-01"`, style: Style{TimeFormat: "%d/%m/%Y"}},
 		{of: "date", written: "2024-02-30", want: "!no such day"},
@@ -83,7 +82,6 @@ func TestKeysAreNotRounded(t *testing.T) {
 		for i, values := range cases {
 			for s := range strings.FieldsSeq(values) {
 				c, d := NewConverter(Style{}, 1<<20), Datum{Kind: Text, Text: s}
-				c.RoundsWhole = true
 				_, asValue := c.Append(nil, of, d)
 				c.Exact = true
 				if _, asKey := c.Append(nil, of, d); asValue != nil || (c.Warning != "") != (i == 1) || (asKey != nil) != (i == 1) {
