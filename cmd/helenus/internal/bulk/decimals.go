@@ -2,8 +2,6 @@ package bulk
 
 import (
 	"context"
-	"fmt"
-	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -29,9 +27,15 @@ func (r *unloading) decimalColumns() []string {
 	return sliceutil.Map(found, func(c wire.ColumnSpec) string { return c.Name })
 }
 
+// measuredScales has the fields of the same names for a rowfile.Layout. They are nil until the decimals have been measured.
+type measuredScales struct {
+	Scales  []int  `json:"scales,omitempty"`
+	Uniform []bool `json:"uniform,omitempty"`
+}
+
 // measureScales returns the scale of Parquet's DECIMAL for each column. A file has one scale for a column, whereas each value of CQL has its
 // own. So the decimals are read once before any row is written.
-func (r *unloading) measureScales(ctx context.Context, pager tableio.Pager) ([]int, error) {
+func (r *unloading) measureScales(ctx context.Context, pager tableio.Pager) (m measuredScales, err error) {
 	r.printf("Reading the decimals first, to find their scale. --decimal-scale saves that time")
 	var mu sync.Mutex // guards digits
 	digits := map[string]parquetfile.Digits{}
@@ -58,22 +62,19 @@ func (r *unloading) measureScales(ctx context.Context, pager tableio.Pager) ([]i
 		})
 	}
 	if err := jobs.Wait(); err != nil {
-		return nil, err
+		return m, err
 	}
-	const advice = "--decimal-strings writes decimal and varint exactly, but other tools then sort them as texts"
-	scales := make([]int, len(r.layout.Columns))
-	for i, c := range r.layout.Columns {
-		switch d := digits[c.Name]; {
-		case d.Whole+d.Fraction > parquetfile.MaxDigits:
-			return nil, fmt.Errorf("column %s needs %d digits, and Parquet's DECIMAL has %d. %s", c.Name, d.Whole+d.Fraction, parquetfile.MaxDigits, advice)
-		case d.Mixed && slices.Contains(r.partitionKey, c.Name):
-			return nil, fmt.Errorf("column %s has several scales, and a partition key such as 1.5 would be loaded as 1.50, which is another one. "+
-				"--decimal-scale %d accepts that. %s", c.Name, d.Fraction, advice)
-		default:
-			scales[i] = int(d.Fraction)
+	for _, c := range r.layout.Columns {
+		d := digits[c.Name]
+		scale := int(d.Fraction)
+		if d.Whole+d.Fraction > parquetfile.MaxDigits {
+			r.printf("Warning: column %s needs %d digits, and Parquet's DECIMAL has %d. It is written as strings, which other tools sort as texts",
+				c.Name, d.Whole+d.Fraction, parquetfile.MaxDigits)
+			scale = DecimalStrings
 		}
+		m.Scales, m.Uniform = append(m.Scales, scale), append(m.Uniform, !d.Mixed)
 	}
-	return scales, nil
+	return m, nil
 }
 
 // addDigits widens the digits of each column by the values of a page. It passes over invalid values, which the unload itself reports.

@@ -80,8 +80,7 @@ type unloadState struct {
 	Size      int64      `json:"size"`
 	// Segments lists the sizes of the segments in the current Parquet file.
 	Segments []int64 `json:"segments,omitempty"`
-	// Scales is rowfile.Layout.Scales. It is nil until the decimals have been measured.
-	Scales []int `json:"scales,omitempty"`
+	measuredScales
 	// HasBareRows and HasTTLs add up the results of bareRows.find.
 	HasBareRows bool `json:"bare_rows,omitempty"`
 	HasTTLs     bool `json:"ttls,omitempty"`
@@ -115,19 +114,20 @@ type output struct {
 	broken error
 }
 
-// openOutput claims the destination, and opens the current file. If the layout has MeasuredScale, the callback "measure" supplies its Scales,
+// openOutput claims the destination, and opens the current file. If the layout has MeasuredScale, the callback "measure" supplies its scales,
 // unless an interrupted run has found them.
-func openOutput(d Destination, layout rowfile.Layout, job string, queries int, measure func() ([]int, error)) (_ *output, err error) {
+func openOutput(d Destination, layout rowfile.Layout, job string, queries int, measure func() (measuredScales, error)) (_ *output, err error) {
 	o := &output{Destination: d, layout: layout, state: unloadState{Job: job, Positions: make([]position, queries), Began: time.Now()}}
 	if d.Stream == nil {
 		err = o.claim()
 	}
 	if err == nil && layout.Scale == MeasuredScale && o.state.Scales == nil {
-		if o.state.Scales, err = measure(); err != nil && d.Stream == nil {
+		if o.state.measuredScales, err = measure(); err != nil && d.Stream == nil {
 			os.Remove(o.progressFile()) // nothing is written yet, so the next run may have other flags
 		}
 	}
-	if o.layout.Scales = o.state.Scales; err == nil && !o.state.Complete {
+	o.layout.Scales, o.layout.Uniform = o.state.Scales, o.state.Uniform
+	if err == nil && !o.state.Complete {
 		if err = o.beginFile(); err != nil && o.state.Rows > 0 {
 			err = fmt.Errorf("%w\n%s", err, d.anew())
 		}

@@ -85,8 +85,8 @@ type unloading struct {
 	*Unload
 	layout  rowfile.Layout
 	queries []string
-	// decimalQueries read at least the columns that have decimals. partitionKey names the table's columns, and is nil for a query.
-	decimalQueries, partitionKey []string
+	// decimalQueries read at least the columns that have decimals.
+	decimalQueries []string
 	// bareRows is nil unless the unload must tell each TTL.
 	bareRows *bareRows
 	out      *output
@@ -108,7 +108,7 @@ func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 	}
 	r.limit = throttle.Average(int64(u.Rate), time.Now())
 	pager := tableio.NewPager(u.Memory, u.Jobs, min(pageRows, cmp.Or(u.Rate, pageRows)))
-	r.out, err = openOutput(u.Destination, r.layout, job, len(r.queries), func() ([]int, error) { return r.measureScales(ctx, pager) })
+	r.out, err = openOutput(u.Destination, r.layout, job, len(r.queries), func() (measuredScales, error) { return r.measureScales(ctx, pager) })
 	if err != nil {
 		return 0, err
 	}
@@ -187,6 +187,10 @@ func (r *unloading) plan(ctx context.Context) (string, error) {
 		if slices.ContainsFunc(r.layout.Columns[:i], func(other wire.ColumnSpec) bool { return other.Name == c.Name }) {
 			err = fmt.Errorf("two columns have the name %s", c.Name)
 		}
+		holdsScales := func(other wire.ColumnSpec) bool { return other.Name == parquetfile.ScalesName(c.Name) }
+		if r.layout.Scale != DecimalStrings && parquetfile.HasDecimals(c.Type) && slices.ContainsFunc(r.layout.Columns, holdsScales) {
+			err = fmt.Errorf("the file needs the name %s for a column of its own: give --decimal-strings", parquetfile.ScalesName(c.Name))
+		}
 	}
 	return fingerprint(session.Server.Cluster, session.Target.Client.Version, id, r.queries, r.layout), err
 }
@@ -206,11 +210,6 @@ func (r *unloading) planTable(ctx context.Context, session *remote.Session) erro
 		return err
 	}
 	r.decimalQueries = r.rangeQueries(session, columns, tableio.Quoted(r.decimalColumns()...))
-	for _, c := range columns {
-		if c.Kind == remote.PartitionKey {
-			r.partitionKey = append(r.partitionKey, c.Name)
-		}
-	}
 	if r.WriteTimes && !r.PartialTimes {
 		r.bareRows, err = newBareRows(columns, r.layout.Columns)
 	}

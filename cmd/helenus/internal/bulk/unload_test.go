@@ -144,11 +144,26 @@ func TestDecimalsArriveAsNumbers(t *testing.T) {
 		u = unload("query.parquet")
 		u.Query = "SELECT price FROM k.source WHERE k = 2.5"
 		expect(u, "<nil>", "price (DECIMAL(38,2))")
-		b.run("INSERT INTO k.source (k) VALUES (7)")
-		expect(unload("c.parquet"), "column k has several scales")
-		b.run("DELETE FROM k.source WHERE k = 7", "UPDATE k.source SET price = 1e35 WHERE k = 1.5")
-		expect(unload("c.parquet"), "column price needs 39 digits")
-		expect(b.unload("source", "c.parquet"), "<nil>", "price (STRING)")
+		comesBack := func(u *Unload, columns ...string) {
+			t.Helper()
+			expect(u, "<nil>", columns...)
+			b.run("TRUNCATE k.target")
+			b.counts(b.load("target", strings.TrimPrefix(u.Path, b.dir)), 71, 0)
+			b.compare(u.Path, "*")
+		}
+		b.run("INSERT INTO k.source (k, rates) VALUES (7, {'a': 0e5, 'b': 1.50, 'c': -2})")
+		comesBack(unload("c.parquet"), "k (DECIMAL(38,1))", "scale(k)", "scale(price)", "scale(rates)")
+		if strings.Contains(b.read("a.parquet"), "scale(") || strings.Contains(b.read("c.parquet"), "scale(unused)") {
+			t.Error("a column with one scale has a column of scales")
+		}
+		u = unload("chosen.parquet")
+		u.Scale = 6
+		comesBack(u, "price (DECIMAL(38,6))")
+		b.run("UPDATE k.source SET price = 1e35 WHERE k = 1.5")
+		comesBack(unload("d.parquet"), "price (STRING)", "k (DECIMAL(38,1))")
+		if b.said.Count("column price needs 39 digits") != 1 {
+			t.Error(b.said.String())
+		}
 	})
 }
 

@@ -24,22 +24,29 @@ type Digits struct {
 
 // Add takes in each decimal and varint of a valid value.
 func (d *Digits) Add(t *types.Type, v []byte) {
-	switch {
-	case valuetext.IsNull(t, v):
-	case t.Kind == types.Decimal || t.Kind == types.Varint:
-		n := decimalOf(t, v)
+	eachNumber(t, v, func(t *types.Type, n types.BigDecimal) {
 		scale := int64(n.Scale)
 		if t.Kind == types.Decimal {
-			d.Mixed, d.hasDecimals = d.Mixed || scale < 0 || d.hasDecimals && scale != d.Fraction, true
+			d.Mixed = d.Mixed || scale < 0 || (d.hasDecimals && scale != d.Fraction)
+			d.hasDecimals = true
 		}
 		length := n.Unscaled.BitLen() * 3 / 10 // that is exact enough for a number that is far too long
 		if length < 2*MaxDigits {
 			length = len(strings.TrimLeft(n.Unscaled.String(), "-0"))
 		}
 		d.Whole, d.Fraction = max(d.Whole, int64(length)-scale), max(d.Fraction, scale)
+	})
+}
+
+// eachNumber visits each decimal and varint of a valid value, in their order.
+func eachNumber(t *types.Type, v []byte, visit func(*types.Type, types.BigDecimal)) {
+	switch {
+	case valuetext.IsNull(t, v):
+	case t.Kind == types.Decimal || t.Kind == types.Varint:
+		visit(t, decimalOf(t, v))
 	case len(t.Elems) > 0:
 		for i, part := range valuetext.Parts(t, v) {
-			d.Add(t.Elems[i%len(t.Elems)], part)
+			eachNumber(t.Elems[i%len(t.Elems)], part, visit)
 		}
 	}
 }

@@ -25,6 +25,8 @@ type Layout struct {
 	Scale int
 	// Scales, unless nil, replaces Scale by one number for each column.
 	Scales []int
+	// Uniform, unless nil, says for each column that all its decimals have the column's scale. The others get a column of scales.
+	Uniform []bool
 	// PlainTypes writes uuid, timeuuid and time as strings, because Spark refuses a file that has Parquet's types for them.
 	PlainTypes bool
 }
@@ -44,6 +46,10 @@ type Encoder struct {
 	out    bytes.Buffer
 	writer *parquet.GenericWriter[any]
 	leaves [][]parquet.Value
+	// scaled lists the columns that have a column of scales. Those follow all other columns.
+	scaled []int
+	// keepsScale says that the column which is being encoded has none, so its decimals must have the scale of the DECIMAL.
+	keepsScale bool
 }
 
 // NewEncoder returns an encoder without rows.
@@ -53,6 +59,14 @@ func NewEncoder(l Layout) *Encoder {
 	for i, c := range l.Columns {
 		all.Elems, named[c.Name] = append(all.Elems, c.Type), c.Type.String()
 		group.add(c.Name, l.ofColumn(i).nodeOf(c.Type))
+	}
+	var scaled []int
+	for i, c := range l.Columns {
+		if l.needsScales(i) {
+			scales := scalesColumn(c)
+			scaled, all.Elems = append(scaled, i), append(all.Elems, scales.Type)
+			group.add(scales.Name, l.nodeOf(scales.Type))
+		}
 	}
 	described, _ := json.Marshal(named) // strings always can be encoded
 	codec := map[string]compress.Codec{"": &parquet.Snappy, "none": &parquet.Uncompressed, "gzip": &parquet.Gzip, "zstd": &parquet.Zstd}[l.Compression]
@@ -68,7 +82,7 @@ func NewEncoder(l Layout) *Encoder {
 			options = append(options, parquet.SkipPageBounds(names...))
 		}
 	}
-	e := &Encoder{Layout: l, leaves: make([][]parquet.Value, leavesOf(all))}
+	e := &Encoder{Layout: l, scaled: scaled, leaves: make([][]parquet.Value, leavesOf(all))}
 	e.writer = parquet.NewGenericWriter[any](&e.out, options...)
 	return e
 }
@@ -79,13 +93,22 @@ func (e *Encoder) Add(rows [][][]byte) error {
 	for some := range slices.Chunk(rows, atOnce) {
 		leaf := 0
 		for i, c := range e.Columns {
-			e.Layout = e.ofColumn(i)
+			e.Layout, e.keepsScale = e.ofColumn(i), !slices.Contains(e.scaled, i)
 			for _, values := range some {
 				if err := e.optional(c.Type, values[i], place{leaf: leaf}); err != nil {
 					return fmt.Errorf("column %s: %w", c.Name, err)
 				}
 			}
 			leaf += leavesOf(c.Type)
+		}
+		for _, i := range e.scaled {
+			of := scalesColumn(e.Columns[i]).Type
+			for _, values := range some {
+				if err := e.optional(of, scalesOf(e.Columns[i].Type, values[i]), place{leaf: leaf}); err != nil {
+					return err
+				}
+			}
+			leaf++
 		}
 		for i, w := range e.writer.ColumnWriters() {
 			if _, err := w.WriteRowValues(e.leaves[i]); err != nil {
@@ -195,6 +218,10 @@ func (e *Encoder) leafValue(t *types.Type, v []byte) (parquet.Value, error) {
 	case types.Text, types.Ascii, types.Blob, types.Custom:
 		return parquet.ByteArrayValue(v), nil
 	case types.Decimal, types.Varint:
+		if e.Scale >= 0 && e.keepsScale && t.Kind == types.Decimal && int(types.Int32(v[:4])) != e.Scale {
+			return parquet.Value{}, errors.New("a decimal with another scale was written during the unload: begin anew with --overwrite, " +
+				"and perhaps with --decimal-scale")
+		}
 		if e.Scale >= 0 {
 			return fixedDecimal(t, v, scaleOf(t, e.Scale))
 		}

@@ -28,6 +28,8 @@ type Reader struct {
 	limit   int
 	columns []*node
 	leaves  []*cursor
+	// scales has the column of scales for each of columns, or nil.
+	scales []*node
 	// group is the number of the next row group, and left counts the unread rows of the current one.
 	group int
 	left  int64
@@ -71,8 +73,13 @@ func Open(file *io.SectionReader, limit int, wanted func(column string) bool) (r
 	var declared map[string]string
 	described, _ := r.file.Lookup(typesKey)
 	_ = json.Unmarshal([]byte(described), &declared) // the files of other tools declare no CQL types
+	scales := scalesByColumn(r.file.Root(), declared)
+	holdsScales := map[string]bool{}
+	for column := range scales {
+		holdsScales[ScalesName(column)] = true
+	}
 	for _, c := range r.file.Root().Columns() {
-		if !wanted(c.Name()) {
+		if !wanted(c.Name()) || holdsScales[c.Name()] {
 			continue
 		}
 		n, err := newNode(c, nil)
@@ -84,6 +91,10 @@ func Open(file *io.SectionReader, limit int, wanted func(column string) bool) (r
 			t = n.cqlType()
 		}
 		r.Names, r.Types, r.columns, r.leaves = append(r.Names, c.Name()), append(r.Types, t), append(r.columns, n), append(r.leaves, n.leaves...)
+		r.scales = append(r.scales, scales[c.Name()])
+		if own := scales[c.Name()]; own != nil {
+			r.leaves = append(r.leaves, own.leaves...)
+		}
 	}
 	return r, nil
 }
@@ -109,6 +120,9 @@ func (r *Reader) Next(values []valuetext.Datum) (size int, err error) {
 	r.left, r.room = r.left-1, r.limit
 	for i, n := range r.columns {
 		values[i] = r.value(n)
+		if r.scales[i] != nil {
+			restoreScales(&values[i], r.value(r.scales[i]))
+		}
 	}
 	return r.limit - r.room, r.err
 }

@@ -35,10 +35,11 @@ type Encoder interface {
 type Layout struct {
 	Format
 	Columns []wire.ColumnSpec
-	// Scale, Scales and PlainTypes are as in parquetfile.Layout. The JSON of a layout identifies an unload, so it omits new fields that are not set.
+	// Scale, Scales, Uniform and PlainTypes are as in parquetfile.Layout. The JSON of a layout identifies an unload, so it omits new fields that are not set.
 	Scale      int
-	Scales     []int `json:",omitempty"`
-	PlainTypes bool  `json:",omitempty"`
+	Scales     []int  `json:",omitempty"`
+	Uniform    []bool `json:",omitempty"`
+	PlainTypes bool   `json:",omitempty"`
 	// EscapeFormulas puts an apostrophe before each text in CSV that begins like a formula.
 	EscapeFormulas bool `json:",omitempty"`
 }
@@ -46,7 +47,9 @@ type Layout struct {
 // NewEncoder returns an encoder without rows.
 func (l Layout) NewEncoder() Encoder {
 	if l.Name == Parquet {
-		return parquetfile.NewEncoder(parquetfile.Layout{Columns: l.Columns, Compression: l.Compression, Scale: l.Scale, Scales: l.Scales, PlainTypes: l.PlainTypes})
+		return parquetfile.NewEncoder(parquetfile.Layout{
+			Columns: l.Columns, Compression: l.Compression, Scale: l.Scale, Scales: l.Scales, Uniform: l.Uniform, PlainTypes: l.PlainTypes,
+		})
 	}
 	e := &textEncoder{Layout: l, dialect: standardDialect(l.Delimiter)}
 	e.keys = sliceutil.Map(l.Columns, func(c wire.ColumnSpec) []byte { return append(types.AppendJSONString(nil, c.Name), ':') })
