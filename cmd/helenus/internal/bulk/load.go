@@ -43,6 +43,8 @@ type Load struct {
 	Restart bool
 	// RoundKeys lets a value of the primary key lose the digits that its type cannot store.
 	RoundKeys bool
+	// WithoutTTLs accepts a file that lacks the TTLs of its table, and WithMasks accepts one that has masks in place of values.
+	WithoutTTLs, WithMasks bool
 
 	// replay is nil unless the file is a change file.
 	replay *replay
@@ -154,6 +156,9 @@ func (r *loading) plan(ctx context.Context) (err error) {
 	if r.inputs, err = r.findInputs(); err != nil {
 		return err
 	}
+	if err := r.checkAllOmissions(ctx, r.inputs[1:]); err != nil {
+		return err
+	}
 	r.size = sliceutil.Sum(r.inputs, func(in input) int64 { return in.Size })
 	session, err := r.open(ctx)
 	if err != nil {
@@ -216,6 +221,9 @@ func (r *loading) readAll(ctx context.Context, at place) (err error) {
 
 // readFile passes on the rows of one file, and returns io.EOF at its end. The earlier files have the size "before".
 func (r *loading) readFile(ctx context.Context, in *openInput, at place, before int64) (err error) {
+	if err := r.checkOmissions(in); err != nil {
+		return err
+	}
 	if in.Names != nil && r.replay == nil {
 		if _, err := r.table.match(in.Names, &in.input); err != nil {
 			return err

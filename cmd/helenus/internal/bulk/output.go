@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 
@@ -84,6 +85,8 @@ type unloadState struct {
 	// HasBareRows and HasTTLs add up the results of bareRows.find.
 	HasBareRows bool `json:"bare_rows,omitempty"`
 	HasTTLs     bool `json:"ttls,omitempty"`
+	// Omissions covers at least the rows before Positions.
+	Omissions omissions `json:"omissions"`
 	// Complete says that the files only remain to be renamed.
 	Complete bool `json:"complete,omitempty"`
 	// Began is the start of the first run, and Saved is the time of this state. The states of version 0.3.0 lack both.
@@ -276,6 +279,25 @@ func (o *output) noteBareRows(bare, expiring bool) bool {
 	return s.HasBareRows && s.HasTTLs
 }
 
+// noteExpiring records that a column has TTLs which the files lack.
+func (o *output) noteExpiring(column string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if list := &o.state.Omissions.Expiring; !slices.Contains(*list, column) {
+		*list = append(*list, column)
+	}
+}
+
+// writeOmissions puts the omissions beside a file of text, or removes those of an earlier unload.
+func (o *output) writeOmissions(path string) error {
+	text := o.state.Omissions.text()
+	if text != "" && o.layout.Name != rowfile.Parquet {
+		return vfs.ReplaceFile(vfs.OS{}, vfs.Slashed(omissionsFile(path)), []byte(text+"\n"))
+	}
+	_ = os.Remove(omissionsFile(path)) // most files have none
+	return nil
+}
+
 // save records the progress, after the rows that it covers are on the disk.
 func (o *output) save() error {
 	if o.broken == nil && o.file != nil {
@@ -290,7 +312,7 @@ func (o *output) save() error {
 func (o *output) endFile() (err error) {
 	if o.layout.Name == rowfile.Parquet {
 		var footer []byte
-		if footer, err = o.joiner.Footer(); err == nil {
+		if footer, err = o.joiner.Footer(o.state.Omissions.text()); err == nil {
 			err = o.write(footer)
 		}
 	}
@@ -313,6 +335,9 @@ func (o *output) finish() error {
 	err, own := o.save(), map[string]bool{}
 	for i := 0; i <= o.state.File && err == nil; i++ {
 		name := o.fileName(i)
+		if err := o.writeOmissions(name); err != nil {
+			return err
+		}
 		if own[name], err = true, os.Rename(name+partialSuffix, name); errors.Is(err, fs.ErrNotExist) {
 			_, err = os.Stat(name) // an interrupted run has renamed it
 		}
@@ -320,6 +345,7 @@ func (o *output) finish() error {
 	for _, name := range o.parts() {
 		if err == nil && !own[name] {
 			err = os.Remove(name)
+			_ = os.Remove(omissionsFile(name)) // most files have none
 		}
 	}
 	if err = cmp.Or(err, vfs.OS{}.SyncDir(vfs.Slashed(filepath.Dir(o.progressFile())))); err != nil {

@@ -49,7 +49,7 @@ func (b *bed) roundTrip(file string, folder, writeTimes bool) {
 	unloaded, err := u.Run(harness.Context(b.T))
 	b.must(err)
 	l := b.load("target", file)
-	l.Rate = rows / 7
+	l.Rate, l.WithoutTTLs = rows/7, !writeTimes
 	b.kill("load_*.progress", func(ctx context.Context) error { _, err := l.Run(ctx); return err })
 	l.Rate = 0
 	counts, err := l.Run(harness.Context(b.T))

@@ -116,23 +116,41 @@ func (s *source) checkWritable() error {
 
 // checkUnmasked returns an error if the server hides values of the table from the user. A write would then store the masks.
 func (s *source) checkUnmasked(ctx context.Context) error {
-	user, name := s.session.Target.Client.User, s.load.TableName
-	masks, err := s.session.Lookup(ctx, "SELECT column_name FROM system_schema.column_masks WHERE keyspace_name = ? AND table_name = ?", name.Keyspace, name.Table)
-	if remote.Refused(err, cql.CodeInvalid) || (err == nil && (len(masks) == 0 || user == "")) { // older servers have no masks
-		return nil
+	hidden, err := hiddenColumns(ctx, s.session, s.load.TableName)
+	if err == nil && len(hidden) > 0 {
+		err = fmt.Errorf("column %s of %v is masked, and the role %s lacks the permission UNMASK", hidden[0], s, s.session.Target.Client.User)
 	}
-	if err != nil {
-		return err
+	return err
+}
+
+// hiddenColumns returns the columns of a table whose values the server masks for the user. If the server does not tell the user's
+// permissions, it returns all masked columns with the error.
+func hiddenColumns(ctx context.Context, session *remote.Session, name TableName) ([]string, error) {
+	user := session.Target.Client.User
+	if user == "" {
+		return nil, nil
 	}
-	granted, err := s.session.Lookup(ctx, fmt.Sprintf("LIST UNMASK ON TABLE %v OF %s", name, cql.QuoteIdent(user)))
+	masks, err := session.Lookup(ctx, "SELECT column_name FROM system_schema.column_masks WHERE keyspace_name = ? AND table_name = ?", name.Keyspace, name.Table)
+	if remote.Refused(err, cql.CodeInvalid) { // older servers have no masks
+		return nil, nil
+	}
+	if len(masks) == 0 {
+		return nil, err
+	}
+	granted, err := session.Lookup(ctx, fmt.Sprintf("LIST UNMASK ON TABLE %v OF %s", name, cql.QuoteIdent(user)))
 	if len(granted) > 0 || remote.Refused(err, cql.CodeServer) || remote.Refused(err, cql.CodeInvalid) { // a server without an authorizer answers so, and hides nothing
-		return nil
+		return nil, nil
 	}
-	roles, unlisted := s.session.Lookup(ctx, "LIST ROLES OF "+cql.QuoteIdent(user))
+	roles, unlisted := session.Lookup(ctx, "LIST ROLES OF "+cql.QuoteIdent(user))
 	if slices.ContainsFunc(roles, func(role [][]byte) bool { return bytes.Equal(role[1], []byte{1}) }) { // a superuser
-		return nil
+		return nil, nil
 	}
-	return cmp.Or(err, unlisted, fmt.Errorf("column %s of %v is masked, and the role %s lacks the permission UNMASK", masks[0][0], s, user))
+	return sliceutil.Map(masks, func(row [][]byte) string { return string(row[0]) }), cmp.Or(err, unlisted)
+}
+
+// isRefusal reports whether the server does not run a statement for this user, however often it is asked.
+func isRefusal(err error) bool {
+	return remote.Refused(err, cql.CodeInvalid) || remote.Refused(err, cql.CodeSyntax) || remote.Refused(err, cql.CodeUnauthorized)
 }
 
 // serverTime returns a timestamp just after the server's clock. It lies between two milliseconds, so that no clock of that unit ties with it.

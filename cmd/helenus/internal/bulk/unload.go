@@ -89,8 +89,13 @@ type unloading struct {
 	decimalQueries []string
 	// bareRows is nil unless the unload must tell each TTL.
 	bareRows *bareRows
-	out      *output
-	limit    *throttle.Limiter
+	// ttlColumns lists the columns whose TTLs the queries select after the columns of the file, and ttlSpecs describes those TTLs.
+	ttlColumns []string
+	ttlSpecs   []wire.ColumnSpec
+	// masked lists the columns of the file whose values the server masks.
+	masked []string
+	out    *output
+	limit  *throttle.Limiter
 	// taken counts the queries that the jobs have begun, and finished those whose rows they have read.
 	taken, finished atomic.Int64
 	warnOfEmpty     sync.Once
@@ -113,7 +118,7 @@ func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 		return 0, err
 	}
 	defer r.out.close()
-	r.layout = r.out.layout
+	r.layout, r.out.state.Omissions.Masked = r.out.layout, r.masked
 	r.announce()
 	starts := slices.Clone(r.out.state.Positions)
 	jobs, running := errgroup.WithContext(ctx)
@@ -131,6 +136,7 @@ func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 	}
 	if err = jobs.Wait(); err == nil {
 		err = r.out.finish()
+		r.warnOfOmissions()
 	} else if u.Stream == nil && r.out.save() == nil && !errors.As(err, new(undecidedError)) {
 		err = fmt.Errorf("%w\nThe %s is not complete. The same command continues it", cmp.Or(context.Cause(ctx), err), u.noun())
 	}
@@ -180,6 +186,9 @@ func (r *unloading) plan(ctx context.Context) (string, error) {
 		r.queries, r.decimalQueries = []string{r.Query}, []string{r.Query}
 		r.layout.Columns, err = r.resultColumns(ctx, r.Query)
 	}
+	if err == nil {
+		err = r.findMasks(ctx, session)
+	}
 	if r.Scale == MeasuredScale && (r.Format.Name != rowfile.Parquet || len(r.decimalColumns()) == 0) {
 		r.layout.Scale = DecimalStrings // it has no effect
 	}
@@ -192,7 +201,7 @@ func (r *unloading) plan(ctx context.Context) (string, error) {
 			err = fmt.Errorf("the file needs the name %s for a column of its own: give --decimal-strings", parquetfile.ScalesName(c.Name))
 		}
 	}
-	return fingerprint(session.Server.Cluster, session.Target.Client.Version, id, r.queries, r.layout), err
+	return fingerprint(session.Server.Cluster, session.Target.Client.Version, id, r.queries, r.layout, r.masked), err
 }
 
 // planTable sets the queries and their columns for an unload of a table.
@@ -205,10 +214,14 @@ func (r *unloading) planTable(ctx context.Context, session *remote.Session) erro
 	if err != nil {
 		return err
 	}
-	r.queries = r.rangeQueries(session, columns, selection)
-	if r.layout.Columns, err = r.resultColumns(ctx, r.queries[0]); err != nil {
+	if r.layout.Columns, err = r.resultColumns(ctx, r.rangeQueries(session, columns, selection)[0]); err != nil {
 		return err
 	}
+	ttls, err := r.planTTLs(ctx, columns)
+	if err != nil {
+		return err
+	}
+	r.queries = r.rangeQueries(session, columns, selection+ttls)
 	r.decimalQueries = r.rangeQueries(session, columns, tableio.Quoted(r.decimalColumns()...))
 	if r.WriteTimes && !r.PartialTimes {
 		r.bareRows, err = newBareRows(columns, r.layout.Columns)
@@ -281,7 +294,10 @@ func (j *unloadJob) run(ctx context.Context, starts []position, readRange func(c
 }
 
 func (j *unloadJob) unloadRange(ctx context.Context, query int, state []byte) error {
-	return j.eachPage(ctx, query, state, j.layout.Columns, func(rows [][][]byte) ([][][]byte, int, error) { return rows, 0, j.check(rows) })
+	return j.eachPage(ctx, query, state, slices.Concat(j.layout.Columns, j.ttlSpecs), func(rows [][][]byte) ([][][]byte, int, error) {
+		j.takeTTLs(rows)
+		return rows, 0, j.check(rows)
+	})
 }
 
 // eachPage reads a query from a paging state on. The callback turns each page into the rows for the file, and a number for the tally.

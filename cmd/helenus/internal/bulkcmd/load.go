@@ -35,6 +35,8 @@ func LoadCommand() *cobra.Command {
 	f.BoolVar(&dryRun, "dry-run", false, "with --create, only print the proposed table")
 	f.BoolVar(&l.DeleteNulls, "delete-nulls", false, "let a null delete the stored value, which makes a tombstone")
 	f.BoolVar(&l.RoundKeys, "round-keys", false, "let a key lose the digits that its type cannot store, although rows may then overwrite each other")
+	f.BoolVar(&l.WithoutTTLs, "without-ttls", false, "load a file although its unload has left out TTLs")
+	f.BoolVar(&l.WithMasks, "with-masks", false, "load a file although its unload has seen masks in place of values")
 	f.StringSliceVar(&l.Read.Columns, "columns", nil, "names of the fields of CSV without a header")
 	f.StringSliceVar(&l.Read.Skip, "skip-columns", nil, "columns of the files to leave out")
 	f.IntVar(&l.Read.SkipLines, "skip-lines", 0, "lines to leave out at the top of each file")

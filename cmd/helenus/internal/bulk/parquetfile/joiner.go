@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
@@ -52,8 +53,12 @@ func footerOf(segment *io.SectionReader) (m format.FileMetaData, err error) {
 	return m, err
 }
 
-// Footer returns the end of the file, which must have at least one segment.
-func (j *Joiner) Footer() ([]byte, error) {
-	footer, err := thrift.Marshal(new(thrift.CompactProtocol), j.whole)
+// Footer returns the end of the file, which must have at least one segment. The text "omissions" becomes Reader.Omissions.
+func (j *Joiner) Footer(omissions string) ([]byte, error) {
+	whole := *j.whole
+	if omissions != "" {
+		whole.KeyValueMetadata = append(slices.Clip(whole.KeyValueMetadata), format.KeyValue{Key: omissionsKey, Value: omissions})
+	}
+	footer, err := thrift.Marshal(new(thrift.CompactProtocol), &whole)
 	return append(binary.LittleEndian.AppendUint32(footer, uint32(len(footer))), magic...), err
 }

@@ -23,6 +23,8 @@ type Reader struct {
 	// Names lists the file's columns, and Types the CQL type that suits each. A user type among them has no name.
 	Names []string
 	Types []*types.Type
+	// Omissions says what an unload has left out of the file, or is "".
+	Omissions string
 
 	file    *parquet.File
 	limit   int
@@ -70,6 +72,7 @@ func Open(file *io.SectionReader, limit int, wanted func(column string) bool) (r
 	if r.file, err = parquet.OpenFile(file, file.Size(), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true), codecs); err != nil {
 		return nil, fmt.Errorf("it is damaged: %w", err)
 	}
+	r.Omissions, _ = r.file.Lookup(omissionsKey)
 	var declared map[string]string
 	described, _ := r.file.Lookup(typesKey)
 	_ = json.Unmarshal([]byte(described), &declared) // the files of other tools declare no CQL types

@@ -20,6 +20,8 @@ const (
 	magic = "PAR1"
 	// typesKey is the key in a file's metadata whose value lists the CQL types of the columns.
 	typesKey = "cql.types"
+	// omissionsKey is the key whose value says what an unload has left out of the file.
+	omissionsKey = "cql.omissions"
 	// MaxDigits is the precision of a DECIMAL of 16 bytes, the largest that most tools read.
 	MaxDigits = 38
 )

@@ -74,6 +74,8 @@ type Source struct {
 	// Names lists the file's columns. It is nil for JSON, where each row has its own. Types is nil unless the file declares types.
 	Names []string
 	Types []*types.Type
+	// Omissions is as in parquetfile.Reader. It is "" for the other formats.
+	Omissions string
 	// Next returns the next row, or io.EOF.
 	Next func() (Record, error)
 	// Position is the number of the file's bytes that have been read.
@@ -213,7 +215,7 @@ func (s *Source) openParquet(file *os.File, content io.Reader) error {
 		return err
 	}
 	number := 0
-	s.Names, s.Types = r.Names, r.Types
+	s.Names, s.Types, s.Omissions = r.Names, r.Types, r.Omissions
 	s.Next = func() (rec Record, err error) {
 		number++
 		rec = Record{Line: number, Names: r.Names, Values: s.values(len(r.Names))}
