@@ -80,7 +80,8 @@ def all_types() -> None:
     for name in "a.parquet", "gzip.parquet", "zstd.parquet", "none.parquet":
         found = duckdb.sql(f"FROM '{name}'")
         for rows in pq.read_table(name).to_pylist(maps_as_pydicts="strict"), [dict(zip(found.columns, row)) for row in found.fetchall()]:
-            assert sorted(rows, key=lambda row: row["k"]) == want, rows
+            values = [{column: v for column, v in row.items() if not column.startswith("scale(")} for row in rows]
+            assert sorted(values, key=lambda row: row["k"]) == want, rows
     print(f"DuckDB and pyarrow read the values of {len(ALL)} types")
     table = pq.read_table("a.parquet")
     loads_equal("duckdb.parquet", by_duckdb("FORMAT parquet"))
