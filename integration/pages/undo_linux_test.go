@@ -46,6 +46,9 @@ func (r *reader) undoBetween(commands string, start, end time.Time, flags string
 		if strings.HasPrefix(line, "helenus diff") {
 			line += "; test $? = 3"
 		}
+		if strings.HasPrefix(line, "helenus revert") { // it asks for a choice if the mistake has made several kinds of changes
+			line += " || " + line + " --only deletions,insertions,updates"
+		}
 		r.run(times+line, "")
 	}
 }

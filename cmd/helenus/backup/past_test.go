@@ -235,7 +235,7 @@ func TestUndoKeepsLaterWrites(t *testing.T) {
 			file, err := r.diff(r.copyAt("t", start), start, end)
 			r.must(err)
 			time.Sleep(time.Second)
-			_, err = (&bulk.Revert{Server: r.server(), TableName: bulk.TableName{Keyspace: "ks", Table: "t"}, File: file}).Run(harness.Context(t))
+			_, err = (&bulk.Revert{Server: r.server(), TableName: bulk.TableName{Keyspace: "ks", Table: "t"}, File: file, Only: bulk.AllKinds}).Run(harness.Context(t))
 			r.must(err)
 			good.stop()
 			if got := r.numbers("SELECT k, v FROM ks.t"); fmt.Sprint(got) != fmt.Sprint(want) {

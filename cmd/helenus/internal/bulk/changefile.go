@@ -284,8 +284,11 @@ func (r *changeReader) read(rec *rowfile.Record) (*change, error) {
 			return nil, fmt.Errorf("field %s: %w", name, err)
 		}
 	}
-	if !slices.Contains([]string{updated, deleted, inserted}, c.kind) {
+	if kindsOfChanges[c.kind] == "" {
 		return nil, fmt.Errorf("the change %q is unknown", c.kind)
+	}
+	if c.kind == staticDeleted || c.kind == staticInserted {
+		c.kind = updated
 	}
 	return c, nil
 }

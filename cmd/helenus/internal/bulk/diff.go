@@ -27,6 +27,8 @@ type Diff struct {
 type Differences struct {
 	// Listed counts the lines of the file. Unlisted counts further rows of the target, whose key does not tell which row the source lacks.
 	Listed, Unlisted int64
+	// Kinds counts the lines that are not skipped.
+	Kinds Kinds
 }
 
 // side is one table of a Diff.
@@ -64,6 +66,7 @@ func (d *Diff) Run(ctx context.Context) (found Differences, err error) {
 	}
 	u := &Unload{Server: from.load.Server, Format: rowfile.Format{Name: rowfile.JSON}, Scale: DecimalStrings, Destination: d.Destination, scan: s}
 	found.Listed, err = u.Run(ctx)
+	found.Kinds = s.kinds
 	if r.order == nil && r.sourceKey == nil {
 		found.Unlisted = max(s.tally, 0)
 	}
@@ -170,6 +173,10 @@ func (r *comparing) change(old, row, key [][]byte, s *scope) *change {
 		}
 	}
 	switch {
+	case s != &t.row && old == nil:
+		c.kind = staticInserted
+	case s != &t.row && !slices.ContainsFunc(c.new, func(v version) bool { return v.value != nil }):
+		c.kind = staticDeleted
 	case s != &t.row:
 	case old != nil && row == nil:
 		c.kind = deleted

@@ -21,7 +21,8 @@ func (b *bed) diff(from, to, set string) *Diff {
 func (b *bed) differs(d *Diff, want Differences) {
 	b.T.Helper()
 	got, err := d.Run(harness.Context(b.T))
-	if b.must(err); got != want {
+	b.must(err)
+	if got.Listed != want.Listed || got.Unlisted != want.Unlisted || (want.Kinds != nil && !maps.Equal(got.Kinds, want.Kinds)) {
 		b.T.Fatalf("%+v, want %+v:\n%.3000s", got, want, b.read("diff"))
 	}
 }
@@ -111,7 +112,9 @@ func TestUndoWithinWindow(t *testing.T) {
 		time.Sleep(time.Minute)
 		b.run("UPDATE k.t SET a = 'later' WHERE p IN (1, 4, 8)", "DELETE FROM k.t WHERE p IN (2, 5)")
 		b.differs(d, Differences{Listed: 7})
-		b.counts(b.revert("t", "diff"), 7, 0)
+		r := b.revert("t", "diff")
+		r.Only = AllKinds
+		b.counts(r, 7, 0)
 		b.shows("SELECT JSON * FROM k.t", `{"p": 0, "a": "first", "b": "earlier"}
 {"p": 1, "a": "later", "b": "first"}
 {"p": 3, "a": "first", "b": "first"}
@@ -152,7 +155,8 @@ func TestKilledDiffListsEachRowOnce(t *testing.T) {
 		d.Overwrite, d.From.Rate, d.From.Memory = false, 100, 1<<11
 		b.kill("diff.progress", func(ctx context.Context) error { _, err := d.Run(ctx); return err })
 		d.From.Rate = 0
-		if b.differs(d, Differences{Listed: 700}); b.said.Count("Continuing") != 1 || strings.Count(b.read("diff"), "\n") != 700 {
+		b.differs(d, Differences{Listed: 700, Kinds: Kinds{Deletions: 350, Insertions: 350}})
+		if b.said.Count("Continuing") != 1 || strings.Count(b.read("diff"), "\n") != 700 {
 			t.Error(b.said.Tail(5))
 		}
 	})

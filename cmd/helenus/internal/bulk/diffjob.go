@@ -165,7 +165,11 @@ func (j *diffJob) confirm(ctx context.Context, sourceKey, key [][]byte) error {
 }
 
 func (j *diffJob) add(c *change) {
-	if c != nil {
-		j.lines = append(j.lines, j.layout.line(c))
+	if c == nil {
+		return
+	}
+	j.lines = append(j.lines, j.layout.line(c))
+	if c.skipped == "" { // the segment cannot end before it has got these lines
+		j.out.segment.kinds[kindsOfChanges[c.kind]]++
 	}
 }

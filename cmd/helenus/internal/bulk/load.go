@@ -187,6 +187,9 @@ func (r *loading) plan(ctx context.Context) (err error) {
 		r.keys = newKeyWatch(sliceutil.Map(t.columns[:t.row.keys], func(c column) string { return c.Name }))
 	}
 	job := fingerprint(r.Targets[0].Address(), id, r.inputs, r.Read, r.Style, r.DeleteNulls, r.Rejects)
+	if r.replay != nil && r.replay.only != nil {
+		job = fingerprint(job, r.replay.only)
+	}
 	r.ledger, err = openLedger(r.Load, job, !slices.ContainsFunc(r.inputs, func(in input) bool { return in.isPipe }))
 	if err == nil && r.replay != nil {
 		err = r.replay.applied.read(r.ledger.state.Place.Rows)
@@ -262,6 +265,9 @@ func (r *loading) readFile(ctx context.Context, in *openInput, at place, before 
 // nextRow reads a row. In a table that this command has created, the row gets a Problem if it would overwrite a different one.
 func (r *loading) nextRow(in *openInput) (rowfile.Record, error) {
 	rec, err := in.next()
+	for err == nil && r.replay != nil && r.replay.leavesOut(&rec) {
+		rec, err = in.next()
+	}
 	if err == nil && r.keys != nil && rec.Problem == nil {
 		rec.Problem = r.keys.check(&rec, &in.input)
 	}

@@ -61,6 +61,8 @@ type position struct {
 type segment struct {
 	content     []byte
 	rows, tally int64
+	// kinds counts the lines of a diff.
+	kinds Kinds
 	// size is the size of the rows' values, in bytes.
 	size  int
 	began time.Time
@@ -68,7 +70,9 @@ type segment struct {
 	reached map[int]position
 }
 
-func newSegment() segment { return segment{began: time.Now(), reached: map[int]position{}} }
+func newSegment() segment {
+	return segment{began: time.Now(), kinds: Kinds{}, reached: map[int]position{}}
+}
 
 // unloadState is the progress of an unload. The files before File, and the first Size bytes of that file, hold exactly the rows before
 // Positions.
@@ -77,6 +81,7 @@ type unloadState struct {
 	Positions []position `json:"positions"`
 	Rows      int64      `json:"rows"`
 	Tally     int64      `json:"tally,omitempty"`
+	Kinds     Kinds      `json:"kinds"`
 	File      int        `json:"file"`
 	Size      int64      `json:"size"`
 	// Segments lists the sizes of the segments in the current Parquet file.
@@ -120,7 +125,7 @@ type output struct {
 // openOutput claims the destination, and opens the current file. If the layout has MeasuredScale, the callback "measure" supplies its scales,
 // unless an interrupted run has found them.
 func openOutput(d Destination, layout rowfile.Layout, job string, queries int, measure func() (measuredScales, error)) (_ *output, err error) {
-	o := &output{Destination: d, layout: layout, state: unloadState{Job: job, Positions: make([]position, queries), Began: time.Now()}}
+	o := &output{Destination: d, layout: layout, state: unloadState{Job: job, Kinds: Kinds{}, Positions: make([]position, queries), Began: time.Now()}}
 	if d.Stream == nil {
 		err = o.claim()
 	}
@@ -166,7 +171,7 @@ func (o *output) claim() (err error) {
 		return fmt.Errorf("cannot write %s: %w", o.Path, err)
 	}
 	if !o.Overwrite {
-		var earlier unloadState
+		earlier := unloadState{Kinds: Kinds{}}
 		found, err := readProgress(o.progressFile(), &earlier)
 		if err != nil || found && earlier.Job != o.state.Job {
 			return fmt.Errorf("%w\n%s", cmp.Or(err, fmt.Errorf("%s has an unfinished unload of other rows or with other flags", o.Path)), o.anew())
@@ -261,6 +266,9 @@ func (o *output) add(s segment) error {
 	}
 	o.state.Rows += s.rows
 	o.state.Tally += s.tally
+	for kind, n := range s.kinds {
+		o.state.Kinds[kind] += n
+	}
 	for query, p := range s.reached {
 		o.state.Positions[query] = p
 	}

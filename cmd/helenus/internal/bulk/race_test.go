@@ -303,7 +303,7 @@ func (r *race) copy() {
 			r.T.Fatalf("the copy of row %d is %+v: %+v", id, got[id], x)
 		}
 	}
-	if found, err := (&Diff{Pair: c.Pair, Destination: Destination{Path: r.path("diff")}}).Run(harness.Context(r.T)); err != nil || found != (Differences{}) {
+	if found, err := (&Diff{Pair: c.Pair, Destination: Destination{Path: r.path("diff")}}).Run(harness.Context(r.T)); err != nil || found.Listed+found.Unlisted > 0 {
 		r.T.Fatal(found, err, r.read("diff"))
 	}
 }

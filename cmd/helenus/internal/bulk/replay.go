@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
@@ -18,6 +19,8 @@ type replay struct {
 	watch  *tablewatch.Watch
 	// reverts says that the changes are taken back. revives is Revert.Revive.
 	reverts, revives bool
+	// only is Revert.Only.
+	only []string
 	// lookAgainAfter, unless 0, is how long after a deletion a second pass looks for a write that has outlived it.
 	lookAgainAfter time.Duration
 	// finish, unless nil, is called when all changes are made, while the load can still be continued.
@@ -54,6 +57,15 @@ func (r *replay) end(g *ledger, err error) error {
 	return err
 }
 
+// leavesOut reports whether a line has a kind of change that the user has not chosen.
+func (r *replay) leavesOut(rec *rowfile.Record) bool {
+	if r.only == nil {
+		return false
+	}
+	kind := kindOfLine(rec)
+	return kind != "" && !slices.Contains(r.only, kind)
+}
+
 // readChange returns the change that a line asks for.
 func (r *replay) readChange(from *changeReader, rec *rowfile.Record) (*change, error) {
 	c, err := from.read(rec)
@@ -77,8 +89,15 @@ func (r *replay) readChange(from *changeReader, rec *rowfile.Record) (*change, e
 	return c, nil
 }
 
+// fileCounts counts the lines of a change file. Only leftOut has those of the kinds that are not chosen, and "chosen" has no skipped ones.
+type fileCounts struct {
+	Counts
+	chosen, leftOut Kinds
+}
+
 // check reads up to the given number of lines, and returns an error if one must be refused. It previews the first ones.
-func (r *replay) check(ctx context.Context, l *Load, file string, lines int64, preview io.Writer) (counts Counts, err error) {
+func (r *replay) check(ctx context.Context, l *Load, file string, lines int64, preview io.Writer) (fileCounts, error) {
+	counts := fileCounts{chosen: Kinds{}, leftOut: Kinds{}}
 	in, err := l.openInput(ctx, input{Path: file})
 	if err != nil {
 		return counts, err
@@ -90,6 +109,10 @@ func (r *replay) check(ctx context.Context, l *Load, file string, lines int64, p
 		rec, err := in.next()
 		if errors.Is(err, io.EOF) {
 			return counts, nil
+		}
+		if err == nil && r.leavesOut(&rec) {
+			counts.leftOut[kindOfLine(&rec)]++
+			continue
 		}
 		var c *change
 		if err == nil {
@@ -105,6 +128,7 @@ func (r *replay) check(ctx context.Context, l *Load, file string, lines int64, p
 			counts.Rejected++
 		default:
 			counts.Loaded++
+			counts.chosen[kindOfLine(&rec)]++
 		}
 	}
 	return counts, ctx.Err()

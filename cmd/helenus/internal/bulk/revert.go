@@ -1,10 +1,15 @@
 package bulk
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
+	"slices"
+	"strings"
 )
 
 // Revert takes back the changes of a change file. All later writes and deletions stay.
@@ -12,6 +17,8 @@ type Revert struct {
 	Server
 	TableName
 	File string
+	// Only lists the kinds of changes that are taken back. It may be nil if the file has one kind.
+	Only []string
 	// Revive accepts that the revert of a conditional deletion brings back a row which the application has deleted too.
 	Revive bool
 	// Preview is as in Edit.
@@ -36,14 +43,22 @@ func (r *Revert) Run(ctx context.Context) (Counts, error) {
 	if err != nil {
 		return Counts{}, err
 	}
-	changes.reverts, changes.revives = true, r.Revive
+	changes.reverts, changes.revives, changes.only = true, r.Revive, r.Only
 	l := changes.loadOf(r.File, r.File+".revert"+rejectsSuffix)
-	if r.Preview != nil {
-		return changes.check(ctx, l, file, math.MaxInt64, r.Preview)
-	}
 	// A person may have edited or joined the file, so any line can be the one that is refused.
-	if _, err := changes.check(ctx, l, file, math.MaxInt64, io.Discard); err != nil {
+	found, err := changes.check(ctx, l, file, math.MaxInt64, cmp.Or(r.Preview, io.Discard))
+	if err != nil {
 		return Counts{}, err
+	}
+	if r.Only == nil && len(found.chosen) > 1 {
+		return Counts{}, fmt.Errorf("%s has several kinds of changes: %v. Some are probably good writes of the application, so name those to "+
+			"take back, as in --only %s\nThis run has changed nothing", r.File, found.chosen, strings.Join(slices.Sorted(maps.Keys(found.chosen)), " or --only "))
+	}
+	if len(found.leftOut) > 0 {
+		r.printf("These changes stay: %v", found.leftOut)
+	}
+	if r.Preview != nil {
+		return found.Counts, nil
 	}
 	if file != r.File { // the interrupted Edit must not continue after this
 		if err := os.Rename(file, r.File); err != nil {

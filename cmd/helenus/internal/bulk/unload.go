@@ -62,6 +62,8 @@ type scan struct {
 	newJob func(j *unloadJob, number int) scanJob
 	// tally is the sum of the numbers that the jobs have passed to emit, also in interrupted runs. Run sets it.
 	tally int64
+	// kinds is the like sum of segment.kinds.
+	kinds Kinds
 }
 
 type scanJob interface {
@@ -141,7 +143,7 @@ func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 		err = fmt.Errorf("%w\nThe %s is not complete. The same command continues it", cmp.Or(context.Cause(ctx), err), u.noun())
 	}
 	if u.scan != nil {
-		u.scan.tally = r.out.state.Tally
+		u.scan.tally, u.scan.kinds = r.out.state.Tally, r.out.state.Kinds
 	}
 	return r.out.state.Rows, err
 }

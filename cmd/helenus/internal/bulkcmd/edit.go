@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/clause"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // clauseFlags are --set and --where.
@@ -140,18 +142,25 @@ func RevertCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "revert TABLE FILE", Short: "Take back the changes in a file of update, delete or diff", Args: cobra.ExactArgs(2),
 		Long: "Write the old values of a file of helenus update, delete or diff into KEYSPACE.TABLE. All later writes and deletions\n" +
-			"stay. After an interruption, run the same command to continue.",
+			"stay. A file with several kinds of changes needs --only. After an interruption, run the same command to continue.",
 	}
 	b.addGentle(cmd)
 	preview := addDryRun(cmd)
-	revive := cmd.Flags().Bool("revive", false, "after delete --conditional, bring rows back even if the application has deleted them again")
+	var r bulk.Revert
+	cmd.Flags().StringSliceVar(&r.Only, "only", nil, "the kinds of changes to take back: deletions, insertions, updates")
+	cmd.Flags().BoolVar(&r.Revive, "revive", false, "after delete --conditional, bring rows back even if the application has deleted them again")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := bulk.ParseTableName(args[0])
+		isKind := func(word string) bool { return slices.Contains(bulk.AllKinds, word) }
+		if cmd.Flags().Changed("only") && (len(r.Only) == 0 || !sliceutil.All(r.Only, isKind)) {
+			err = errors.New("--only takes deletions, insertions or updates, or several with commas")
+		}
 		if err != nil {
 			return cli.Usage(cmd, err)
 		}
 		return b.runCounted(cmd, "reverted", func(ctx context.Context, s bulk.Server) (bulk.Counts, error) {
-			return (&bulk.Revert{Server: s, TableName: name, File: args[1], Revive: *revive, Preview: preview()}).Run(ctx)
+			r.Server, r.TableName, r.File, r.Preview = s, name, args[1], preview()
+			return r.Run(ctx)
 		})
 	}
 	return cmd

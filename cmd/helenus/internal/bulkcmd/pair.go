@@ -126,11 +126,15 @@ func DiffCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(s.Bar, "%d rows differ\n", found.Listed)
+			summary := fmt.Sprint(found.Listed, " rows differ")
+			if len(found.Kinds) > 0 {
+				summary += ": " + found.Kinds.String()
+			}
+			fmt.Fprintln(s.Bar, summary)
 			if found.Unlisted > 0 {
 				fmt.Fprintf(s.Bar, "%v has %d more rows, which are not listed, because it lacks the key of %v\n", d.Target, found.Unlisted, d.Source)
 			}
-			if found != (bulk.Differences{}) {
+			if found.Listed+found.Unlisted > 0 {
 				return cli.ExitCode(ExitRejected)
 			}
 			return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backupcmd"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulkcmd"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cli"
 	"github.com/helenusdb/helenus/internal/backoff"
@@ -81,7 +82,8 @@ func (d *demo) undo(ctx context.Context, out io.Writer) error {
 		err = run(bulkcmd.DiffCommand(), "--nodes", nodes, old, w.table, file, "--between", start+","+end)
 	}
 	if errors.Is(err, cli.ExitCode(bulkcmd.ExitRejected)) { // some rows differ
-		err = run(bulkcmd.RevertCommand(), "--nodes", nodes, w.table, file)
+		// One statement can make changes of each kind.
+		err = run(bulkcmd.RevertCommand(), "--nodes", nodes, w.table, file, "--only", strings.Join(bulk.AllKinds, ","))
 	}
 	if err == nil {
 		d.written = lastWrite{start: time.Now()}

@@ -1,0 +1,57 @@
+package bulk
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
+)
+
+// mistake runs statements, and returns the diff of k.old and k.t for their time.
+func (b *bed) mistake(statements ...string) *Diff {
+	d := b.diff("old", "t", "")
+	time.Sleep(5 * time.Second)
+	d.Since = time.Now()
+	time.Sleep(time.Second)
+	b.run(statements...)
+	time.Sleep(time.Second)
+	d.Until = time.Now()
+	time.Sleep(time.Second)
+	return d
+}
+
+// createBoth gives k.old and k.t the same definition, and runs the same writes on both. Each write has a place for the table's name.
+func (b *bed) createBoth(definition string, writes ...string) {
+	for _, table := range []string{"k.old", "k.t"} {
+		b.run("CREATE TABLE " + table + definition)
+		for _, text := range writes {
+			b.run(fmt.Sprintf(text, table))
+		}
+	}
+}
+
+// TestRevertTakesBackOneKind deletes a partition by mistake, while the application inserts and updates others.
+func TestRevertTakesBackOneKind(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		const insert, all = "INSERT INTO %s (p, c, s, v) VALUES ", "SELECT JSON * FROM k.t"
+		b.createBoth("(p int, c int, s int STATIC, v int, PRIMARY KEY (p, c))", insert+"(1, 1, 1, 1)", insert+"(2, 1, 2, 2)")
+		d := b.mistake("DELETE FROM k.t WHERE p = 1", fmt.Sprintf(insert, "k.t")+"(3, 1, 3, 3)", "UPDATE k.t SET s = 5, v = 5 WHERE p = 2 AND c = 1")
+		b.differs(d, Differences{Listed: 6, Kinds: Kinds{Deletions: 2, Insertions: 2, Updates: 2}})
+		spoilt, r := b.json(all), b.revert("t", "diff")
+		b.fails(r, "2 deletions, 2 insertions, 2 updates")
+		b.shows(all, spoilt)
+
+		const first = `{"p": 1, "c": 1, "s": 1, "v": 1}` + "\n"
+		r.Only = []string{Deletions}
+		b.counts(r, 2, 0)
+		b.shows(all, first+spoilt)
+
+		// Taking back the static value of an insertion must not delete its whole partition.
+		b.run("INSERT INTO k.t (p, c, v) VALUES (3, 2, 4) USING TIMESTAMP 1")
+		r.Only = []string{Insertions, Updates}
+		b.counts(r, 4, 0)
+		b.shows(all, first+`{"p": 2, "c": 1, "s": 2, "v": 2}`+"\n"+`{"p": 3, "c": 2, "s": null, "v": 4}`)
+	})
+}
