@@ -39,6 +39,9 @@ func (j *loadJob) applyChunk(ctx context.Context, c *chunk) (err error) {
 	if err == nil && !r.reverts {
 		err = j.putBack(ctx, c, changes)
 	}
+	if err == nil {
+		err = j.checkEffects(ctx, c, changes)
+	}
 	checked := r.watch.Check(ctx, &j.out.Link)
 	if errors.Is(checked, tablewatch.ErrEmptied) {
 		// The first job that notices ends the context of all jobs.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/clause"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tablewatch"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -62,6 +63,9 @@ type copying struct {
 	derived []derived
 	// bare is the stamp of a row that has only its key.
 	bare stamp
+	// floors is the result of readDrops for the target, and merges is that of mergesRows.
+	floors []int64
+	merges bool
 	// watch is nil in a dry run.
 	watch *tablewatch.Watch
 }
@@ -123,7 +127,7 @@ func (r *copying) plan(ctx context.Context, from, to *source) (_ *scan, err erro
 	case len(from.values(&from.row)) == 0 && !r.PartialTimes:
 		err = fmt.Errorf("CQL does not show the TTLs of rows that have only their key, as in %v, %s", from, partialTimesAdvice)
 	}
-	if err := cmp.Or(err, to.checkWritable(), from.checkUnmasked(ctx)); err != nil {
+	if err := cmp.Or(err, to.checkWritable(), from.checkUnmasked(ctx), to.checkUnmasked(ctx)); err != nil {
 		return nil, err
 	}
 	if r.rows, err = from.newSelection(r.Where); err != nil {
@@ -132,9 +136,15 @@ func (r *copying) plan(ctx context.Context, from, to *source) (_ *scan, err erro
 	if r.derived, err = r.rows.project(ctx, to.table, r.Set, r.Columns); err != nil {
 		return nil, err
 	}
+	if r.floors, err = to.readDrops(ctx); err != nil {
+		return nil, err
+	}
+	r.merges = r.mergesRows()
 	r.rows.addStamps(from.values(&from.row, &from.partition))
 	queries, err := r.rows.prepare(ctx, "")
-	s := &scan{queries: queries, newJob: func(j *unloadJob, number int) scanJob { return copyJob{r, j, r.target.newJob(number)} }}
+	s := &scan{queries: queries, newJob: func(j *unloadJob, number int) scanJob {
+		return copyJob{r, j, r.target.newJob(number), new(from.load.link(number))}
+	}}
 	s.columns = sliceutil.Map(r.derived, func(d derived) wire.ColumnSpec {
 		return wire.ColumnSpec{Name: to.columns[d.column].Name, Type: to.columns[d.column].of}
 	})
@@ -146,11 +156,15 @@ func (r *copying) plan(ctx context.Context, from, to *source) (_ *scan, err erro
 // copyJob copies some token ranges. It passes the rejected rows on to the file, and its tally counts the others.
 type copyJob struct {
 	*copying
-	out    *unloadJob
-	writer *loadJob
+	out       *unloadJob
+	writer    *loadJob
+	askSource *tableio.Link
 }
 
-func (j copyJob) close() { j.writer.out.Close() }
+func (j copyJob) close() {
+	j.writer.out.Close()
+	j.askSource.Close()
+}
 
 func (j copyJob) readRange(ctx context.Context, query int, state []byte) error {
 	return j.out.eachPage(ctx, query, state, j.rows.specs, func(rows [][][]byte) (lines [][][]byte, copied int, _ error) {
@@ -183,38 +197,58 @@ func (j copyJob) counts(row [][]byte) bool {
 
 // write writes rows, or sets the Problem of their records in the chunk.
 func (j copyJob) write(ctx context.Context, rows [][][]byte, c *chunk) error {
-	w := j.writer
-	w.reset()
-	var v verdicts
-	for i := 0; i < len(rows) && v.failure == nil; i++ {
-		w.current.Index = i
-		v.judge(&c.records[i], j.add(ctx, rows[i]))
-	}
-	v.send(ctx, w, w.writes, c)
-	if err := cmp.Or(ctx.Err(), v.failure); err != nil || j.watch == nil {
+	err := j.send(ctx, rows, c, accepted(c, func(int) bool { return true }), false)
+	if err != nil || j.watch == nil {
 		return err
 	}
-	err := j.watch.Check(ctx, &w.out.Link)
+	unchecked := j.check(ctx, rows, c)
+	err = j.watch.Check(ctx, &j.writer.out.Link)
 	if errors.Is(err, tablewatch.ErrEmptied) {
 		return undecidedError{fmt.Errorf("%w, so it has only some of the rows. The same command begins anew", err)}
 	}
-	return err
+	return cmp.Or(err, unchecked)
 }
 
-func (j copyJob) add(ctx context.Context, row [][]byte) error {
+// send writes the rows with the given positions. The parameter "afterDrops" raises the write times that a DROP would hide.
+func (j copyJob) send(ctx context.Context, rows [][][]byte, c *chunk, positions []int, afterDrops bool) error {
 	w := j.writer
+	w.reset()
+	var v verdicts
+	for i := 0; i < len(positions) && v.failure == nil; i++ {
+		n := positions[i]
+		w.current.Index = n
+		v.judge(&c.records[n], j.add(ctx, rows[n], afterDrops))
+	}
+	v.send(ctx, w, w.writes, c)
+	return cmp.Or(ctx.Err(), v.failure)
+}
+
+// stampOf returns the newest write time and the longest TTL of a row of the source.
+func (j copyJob) stampOf(row [][]byte) stamp {
 	whole := j.rows.overall(row, j.rows.values(j.rows.scopeOf(row))...)
 	if whole.time == unknown {
-		if !j.PartialTimes {
-			return skipError{errors.New("CQL does not show the TTL of a row that has only its key, " + partialTimesAdvice)}
-		}
-		whole = j.bare
+		return j.bare
+	}
+	return whole
+}
+
+func (j copyJob) add(ctx context.Context, row [][]byte, afterDrops bool) error {
+	w, whole := j.writer, j.stampOf(row)
+	if whole.time == unknown && !j.PartialTimes {
+		return skipError{errors.New("CQL does not show the TTL of a row that has only its key, " + partialTimesAdvice)}
+	}
+	if d := j.rows.overflow(row, j.derived); d != nil {
+		return skipError{errors.New(overflowReason(&w.columns[d.column]))}
 	}
 	for i := range w.cells {
 		w.cells[i] = cell{value: wire.Value{Unset: true}}
 	}
 	for _, d := range j.derived {
-		if c := j.rows.cellOf(row, d, &w.columns[d.column], whole); c.value.Bytes != nil {
+		c := j.rows.cellOf(row, d, &w.columns[d.column], whole)
+		if afterDrops {
+			c.times = sliceutil.Map(c.times, func(time int64) int64 { return max(time, j.floors[d.column]) })
+		}
+		if c.value.Bytes != nil {
 			w.cells[d.column] = c
 		}
 	}

@@ -114,7 +114,7 @@ func TestUndoWithinWindow(t *testing.T) {
 		b.differs(d, Differences{Listed: 7})
 		r := b.revert("t", "diff")
 		r.Only = AllKinds
-		b.counts(r, 7, 0)
+		b.counts(r, 5, 2)
 		b.shows("SELECT JSON * FROM k.t", `{"p": 0, "a": "first", "b": "earlier"}
 {"p": 1, "a": "later", "b": "first"}
 {"p": 3, "a": "first", "b": "first"}

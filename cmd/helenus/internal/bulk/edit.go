@@ -200,7 +200,9 @@ func (r *editing) change(row [][]byte, now int64) (*change, error) {
 		}
 		c.new[d.column] = versionOf(r.rows.cellOf(row, d, &t.columns[d.column], at), now)
 	}
-	if c.kind == updated && len(c.written()) == 0 {
+	if d := r.rows.overflow(row, r.assigned); d != nil {
+		c.skipped = overflowReason(&t.columns[d.column])
+	} else if c.kind == updated && len(c.written()) == 0 {
 		return nil, nil
 	}
 	if r.Conditional {

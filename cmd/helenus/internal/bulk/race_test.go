@@ -372,7 +372,7 @@ func TestRevertAfterApplicationDeletesAgain(t *testing.T) {
 		b := newFilledBed(t, 1)
 		b.counts(b.edit("t", "f", "", "p < 2"), 2, 0)
 		b.run("DELETE FROM k.t WHERE p = 0", "DELETE FROM k.t WHERE p = 1 IF EXISTS")
-		b.counts(b.revert("t", "f"), 2, 0)
+		b.counts(b.revert("t", "f"), 1, 1)
 		b.shows("SELECT JSON p FROM k.t WHERE p IN (0, 1)", `{"p": 1}`)
 	})
 }

@@ -32,7 +32,7 @@ func (r *Revert) Run(ctx context.Context) (Counts, error) {
 		return Counts{}, err
 	}
 	defer src.session.Close()
-	if err := src.checkWritable(); err != nil {
+	if err := cmp.Or(src.checkWritable(), src.checkUnmasked(ctx)); err != nil {
 		return Counts{}, err
 	}
 	file, err := changesToRevert(r.File)

@@ -167,6 +167,8 @@ type derived struct {
 	column, at int
 	// from is the position in the source of the column that is taken as it is, or -1 if the value is computed.
 	from int
+	// exact is the position in a row of the same integer as a varint, or 0.
+	exact int
 }
 
 // derive selects the value that an expression gives a column of a target.
@@ -190,7 +192,10 @@ func (q *selection) derive(ctx context.Context, target *table, a clause.Assignme
 				return d, fmt.Errorf("%s does not fit column %s of %v: %w. helenus unload and load match fields by their names", text, a.Column, target, err)
 			}
 			d.at = q.add(selector)
-			return d, nil
+			if to.of.IsInteger() {
+				d.exact, err = q.addExact(ctx, a.Value)
+			}
+			return d, err
 		case err == nil:
 			advice := "--set can convert it with CAST"
 			if len(to.of.Elems) > 0 {

@@ -142,7 +142,8 @@ func RevertCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "revert TABLE FILE", Short: "Take back the changes in a file of update, delete or diff", Args: cobra.ExactArgs(2),
 		Long: "Write the old values of a file of helenus update, delete or diff into KEYSPACE.TABLE. All later writes and deletions\n" +
-			"stay. A file with several kinds of changes needs --only. After an interruption, run the same command to continue.",
+			"stay. Rows that they keep from their old values go to a file, and the exit code is then 3. A file with several kinds of\n" +
+			"changes needs --only. After an interruption, run the same command to continue.",
 	}
 	b.addGentle(cmd)
 	preview := addDryRun(cmd)

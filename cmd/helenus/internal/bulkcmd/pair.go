@@ -72,7 +72,7 @@ func CopyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "copy TABLE TARGET", Short: "Write the rows of a table into another one, with their write times", Args: cobra.ExactArgs(2),
 		Long: "Write the rows of KEYSPACE.TABLE into an existing table, which may have another key, or be in another cluster. The rows keep\n" +
-			"their write times and TTLs, so later writes and deletions in the target win. Rows that cannot be stored go to a file,\n" +
+			"their write times and TTLs, so later writes and deletions in the target win. Rows that do not arrive go to a file,\n" +
 			"and the exit code is then 3. After an interruption, run the same command to continue.",
 	}
 	p.add(cmd, &c.Pair)

@@ -2,6 +2,7 @@
 package clause
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -48,6 +49,23 @@ func (e Expression) Names() (columns, functions []string) {
 		}
 	}
 	return columns, functions
+}
+
+// HasArithmetic reports whether the expression adds, subtracts, multiplies or divides.
+func (e Expression) HasArithmetic() bool {
+	return slices.ContainsFunc(e, func(t script.Token) bool { return t.Is("+") || t.Is("-") || t.Is("*") || t.Is("/") })
+}
+
+// Replace returns the text of the expression with what the callback gives for each word that may name a column. The result "" keeps a word.
+func (e Expression) Replace(text func(name string) string) string {
+	replaced := slices.Clone(e)
+	for i, t := range e {
+		isFunction, isField := i+1 < len(e) && e[i+1].Is("("), i > 0 && e[i-1].Is(".")
+		if isName(t) && !isFunction && !isField {
+			replaced[i].Text = cmp.Or(text(t.Name()), t.Text)
+		}
+	}
+	return replaced.String()
 }
 
 // split divides a text at each separator that is outside of all brackets.
