@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/undo"
 )
 
 // Diff compares two tables. It writes a change file whose old values are the source's, and whose new values are the target's.
@@ -50,6 +51,10 @@ type comparing struct {
 	// sourceKey has the position in the target's rows of each column of the source's key. It is nil if the target lacks one.
 	sourceKey []int
 	timestamp int64
+	// isPartial says that Columns leaves out a column that both tables have.
+	isPartial bool
+	// backdated is the write time up to which the source has all of the target's writes, unless they were dated back. It may be unknown.
+	backdated int64
 }
 
 // Run compares. After an error, an equal Diff continues, unless it writes to a stream.
@@ -90,10 +95,12 @@ func (r *comparing) plan(ctx context.Context, from, to *source) (_ *scan, err er
 		return nil, err
 	}
 	compared := sliceutil.Map(r.from.derived[to.row.keys:], func(d derived) int { return d.column })
-	for _, i := range to.values(&to.row, &to.partition) {
-		if r.Columns == nil && !slices.Contains(compared, i) {
-			return nil, fmt.Errorf("%v has no column %s: --columns names those that count", from, to.columns[i].Name)
-		}
+	r.isPartial = r.Columns != nil && slices.ContainsFunc(to.values(&to.row), func(i int) bool {
+		return !slices.Contains(compared, i) && from.find(to.columns[i].Name) >= 0
+	})
+	r.backdated = unknown
+	if at, ok := from.copiedFrom(to.load.TableName); ok {
+		r.backdated = at.Add(-undo.Slack).UnixMicro()
 	}
 	names := sliceutil.Map(r.from.derived, func(d derived) string { return to.columns[d.column].Name })
 	if err := r.to.plan(ctx, to, to.table, nil, names, r.Where); err != nil {
@@ -119,6 +126,9 @@ func (s *side) plan(ctx context.Context, src *source, target *table, set []claus
 	if s.derived, err = s.scanned.project(ctx, target, set, names); err != nil {
 		return err
 	}
+	if names == nil {
+		s.addNulls(target)
+	}
 	s.looked = new(*s.scanned)
 	s.looked.selectors, s.looked.stamps = slices.Clone(s.scanned.selectors), slices.Clone(s.scanned.stamps)
 	s.looked.addStamps(sliceutil.Filter(src.values(&src.row, &src.partition), func(i int) bool {
@@ -131,6 +141,15 @@ func (s *side) plan(ctx context.Context, src *source, target *table, set []claus
 	}
 	s.looked.specs, err = src.load.resultColumns(ctx, s.looked.text())
 	return err
+}
+
+// addNulls takes each column that only the target has for null.
+func (s *side) addNulls(target *table) {
+	for i := range target.columns {
+		if i == len(s.derived) || s.derived[i].column != i {
+			s.derived = slices.Insert(s.derived, i, derived{column: i, at: s.scanned.add("(int)null"), from: -1})
+		}
+	}
 }
 
 // planLookups sets r.sourceKey.
@@ -151,6 +170,13 @@ func (r *comparing) isInWindow(row [][]byte, column int) bool {
 	return r.Until.IsZero() || at == unknown || r.layout.columns[column].multiCell || (at >= r.Since.UnixMicro() && at <= r.timestamp)
 }
 
+// isBackdated reports whether the target has got a value after the source was copied from it, but with a timestamp from before. Nothing
+// tells whether that was between Since and Until. The number n is the value's position in side.derived.
+func (r *comparing) isBackdated(old, row [][]byte, n int) bool {
+	d := r.to.derived[n]
+	return r.to.looked.overall(row, d.column).time < r.backdated && (old == nil || !isSame(old[r.from.derived[n].at], row[d.at]))
+}
+
 // change returns how a row of the target differs from that of the source in a scope, or nil. A missing row is nil.
 func (r *comparing) change(old, row, key [][]byte, s *scope) *change {
 	t, now := r.layout.table, time.Now().Unix()
@@ -158,8 +184,14 @@ func (r *comparing) change(old, row, key [][]byte, s *scope) *change {
 	copy(c.key, key[:s.keys])
 	for n := t.row.keys; n < len(r.to.derived); n++ {
 		i := r.to.derived[n].column
-		if t.columns[i].scope != s || (row != nil && !r.isInWindow(row, i)) {
+		if t.columns[i].scope != s {
 			continue
+		}
+		if row != nil && !r.isInWindow(row, i) {
+			if !r.isBackdated(old, row, n) {
+				continue
+			}
+			c.skipped = "column " + t.columns[i].Name + " was written after the time of the copy, but with an earlier timestamp, as by a revert"
 		}
 		c.old[i].known, c.new[i].known = true, true
 		if old != nil {
@@ -180,7 +212,7 @@ func (r *comparing) change(old, row, key [][]byte, s *scope) *change {
 	case s != &t.row:
 	case old != nil && row == nil:
 		c.kind = deleted
-		if r.Columns != nil {
+		if r.isPartial {
 			c.skipped = "the row is missing, and --columns has only a part of it"
 		}
 		return c

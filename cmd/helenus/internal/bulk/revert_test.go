@@ -55,3 +55,34 @@ func TestRevertTakesBackOneKind(t *testing.T) {
 		b.shows(all, first+`{"p": 2, "c": 1, "s": 2, "v": 2}`+"\n"+`{"p": 3, "c": 2, "s": null, "v": 4}`)
 	})
 }
+
+func TestAddedColumnIsNullInTheSource(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.createBoth("(p int PRIMARY KEY, a int, v int)", "UPDATE %s SET v = 1 WHERE p IN (1, 2)")
+		d := b.mistake("DELETE FROM k.t WHERE p = 1")
+		b.run("ALTER TABLE k.t ADD (note text, z int)", "UPDATE k.t SET note = 'later' WHERE p = 2")
+		d.Columns = []string{"v"}
+		b.differs(d, Differences{Listed: 1, Kinds: Kinds{}})
+		for _, d.Columns = range [][]string{{"a", "v"}, nil} {
+			b.differs(d, Differences{Listed: 1, Kinds: Kinds{Deletions: 1}})
+		}
+		b.counts(b.revert("t", "diff"), 1, 0)
+		b.shows("SELECT JSON v, note FROM k.t", `{"v": 1, "note": "later"}`+"\n"+`{"v": 1, "note": null}`)
+		b.differs(b.diff("old", "t", ""), Differences{Listed: 1})
+	})
+}
+
+func TestBackdatedDifferenceIsListed(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.createBoth("(p int PRIMARY KEY, a int, v int)", "UPDATE %s SET a = 1, v = 1 WHERE p IN (1, 2, 3)")
+		d := b.mistake(fmt.Sprint("UPDATE k.t USING TIMESTAMP ", time.Now().Add(time.Second).UnixMicro(), " SET v = 2 WHERE p = 1"), "UPDATE k.t SET v = 2 WHERE p = 2")
+		b.run("UPDATE k.t SET v = 2 WHERE p = 3")
+		b.differs(d, Differences{Listed: 1}) // the source may be an older backup
+		b.run("ALTER TABLE k.old WITH comment = 'Copy of k.t as of " + d.Since.UTC().Format(time.RFC3339Nano) + "'")
+		b.differs(d, Differences{Listed: 2, Kinds: Kinds{Updates: 1}})
+		b.counts(b.revert("t", "diff"), 1, 1)
+		b.shows("SELECT JSON p FROM k.t WHERE v = 1 ALLOW FILTERING", `{"p": 2}`)
+	})
+}

@@ -24,6 +24,7 @@ type source struct {
 	session *remote.Session
 	// id is nil for a view, and so is grace.
 	id, grace []byte
+	comment   string
 }
 
 // openSource describes a table. The caller closes the session.
@@ -38,8 +39,8 @@ func openSource(ctx context.Context, s Server, name TableName) (_ *source, err e
 	const query = "SELECT id, gc_grace_seconds, comment FROM system_schema.tables WHERE keyspace_name = ? AND table_name = ?"
 	rows, err := src.session.Lookup(ctx, query, name.Keyspace, name.Table)
 	if len(rows) > 0 {
-		src.id, src.grace = rows[0][0], rows[0][1]
-		if comment := string(rows[0][2]); strings.HasPrefix(comment, schema.IncompleteCopy+schema.PastCopy) {
+		src.id, src.grace, src.comment = rows[0][0], rows[0][1], string(rows[0][2])
+		if strings.HasPrefix(src.comment, schema.IncompleteCopy+schema.PastCopy) {
 			err = errors.New("this copy is not complete: run its helenus restore again, with the time in the table's comment")
 		}
 	}
@@ -51,6 +52,13 @@ func openSource(ctx context.Context, s Server, name TableName) (_ *source, err e
 		return nil, fmt.Errorf("%v: %w", name, err)
 	}
 	return src, nil
+}
+
+// copiedFrom returns the time of the table's rows, if helenus restore --at has copied them from the given table.
+func (s *source) copiedFrom(original TableName) (time.Time, bool) {
+	text, found := strings.CutPrefix(s.comment, schema.PastCopy+original.Keyspace+"."+original.Table+" as of ")
+	at, err := time.Parse(time.RFC3339Nano, text)
+	return at, found && err == nil
 }
 
 // watch begins to watch for a TRUNCATE or a DROP of the table. The result "now" is the server's time in microseconds.
