@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
@@ -102,6 +103,7 @@ const (
 	timestampField = "(timestamp)"
 	skippedField   = "(skipped)"
 	witnessField   = "(witness)"
+	keyBytesField  = "(key_bytes)"
 )
 
 // changeLayout says which columns the lines of a change file have before and after.
@@ -125,6 +127,16 @@ func (c *column) expiryType() *types.Type {
 	return types.TBigint
 }
 
+var keyBytesType = types.ListOf(types.TBlob, true)
+
+// needsKeyBytes reports whether JSON could change the bytes of a key, as it does for a map that is not sorted. Other bytes are another
+// partition, so the lines then have the bytes too.
+func (l changeLayout) needsKeyBytes() bool {
+	return slices.ContainsFunc(l.columns[:l.row.keys], func(c column) bool {
+		return len(c.of.Elems) > 0 || c.of.IsFloating() || slices.Contains([]types.Kind{types.Varint, types.Decimal, types.Boolean, types.Inet}, c.of.Kind)
+	})
+}
+
 // specs describes the results of line.
 func (l changeLayout) specs() []wire.ColumnSpec {
 	specs := sliceutil.Map(l.columns[:l.row.keys], func(c column) wire.ColumnSpec { return wire.ColumnSpec{Name: c.Name, Type: c.of} })
@@ -139,6 +151,9 @@ func (l changeLayout) specs() []wire.ColumnSpec {
 	add(kindField, types.TText)
 	addVersions("old", l.old)
 	addVersions("new", l.new)
+	if l.needsKeyBytes() {
+		add(keyBytesField, keyBytesType)
+	}
 	add(skippedField, types.TText)
 	add(witnessField, types.TText)
 	add(timestampField, types.TBigint)
@@ -153,6 +168,9 @@ func (l changeLayout) line(c *change) [][]byte {
 		if v != nil && valuetext.IsNull(l.columns[column].of, v) {
 			c.skipped = "column " + l.columns[column].Name + " has a value of zero bytes, which JSON cannot hold"
 		}
+		if l.columns[column].of.IsString() && !utf8.Valid(v) {
+			c.skipped = "column " + l.columns[column].Name + " has a text with invalid characters, which JSON cannot hold"
+		}
 	}
 	for i, v := range c.key {
 		check(i, v)
@@ -166,6 +184,9 @@ func (l changeLayout) line(c *change) [][]byte {
 	}
 	addVersions(c.old, l.old)
 	addVersions(c.new, l.new)
+	if l.needsKeyBytes() {
+		line = append(line, keyBytesType.AppendCollection(nil, sliceutil.Filter(c.key, func(v []byte) bool { return v != nil })))
+	}
 	return append(line, textOrNull(c.skipped), textOrNull(c.witness), numberOrNull(c.timestamp), textOrNull(l.id), []byte(l.String()))
 }
 
@@ -208,9 +229,10 @@ type changeReader struct {
 func newChangeReader(t *table, id string, converter *valuetext.Converter) *changeReader {
 	r := &changeReader{table: t, converter: converter}
 	r.setters = map[string]func(*change, valuetext.Datum) error{
-		kindField:    func(c *change, d valuetext.Datum) error { c.kind = d.Text; return nil },
-		skippedField: func(c *change, d valuetext.Datum) error { c.skipped = d.Text; return nil },
-		witnessField: func(c *change, d valuetext.Datum) error { c.witness = d.Text; return nil },
+		kindField:     func(c *change, d valuetext.Datum) error { c.kind = d.Text; return nil },
+		skippedField:  func(c *change, d valuetext.Datum) error { c.skipped = d.Text; return nil },
+		keyBytesField: func(*change, valuetext.Datum) error { return nil }, // it is read after the key
+		witnessField:  func(c *change, d valuetext.Datum) error { c.witness = d.Text; return nil },
 		timestampField: func(c *change, d valuetext.Datum) error {
 			numbers, err := converter.AppendIntegers(nil, d, unknown)
 			if len(numbers) > 0 {
@@ -267,6 +289,25 @@ func (r *changeReader) value(column int, d valuetext.Datum) ([]byte, error) {
 	return r.converter.Append([]byte{}, of, d)
 }
 
+// setKeyBytes gives the key of a change its stored bytes. It refuses the bytes of another key, because a person may have edited the line.
+func (r *changeReader) setKeyBytes(c *change, d valuetext.Datum) error {
+	list, err := r.converter.Append(nil, keyBytesType, d)
+	if err != nil {
+		return err
+	}
+	for i, v := range valuetext.Parts(keyBytesType, list) {
+		if i >= len(c.key) || r.columns[i].of.Validate(v) != nil {
+			return errors.New("it does not fit the key")
+		}
+		printed, err := r.value(i, valuetext.Datum{Kind: valuetext.Text, Text: string(valuetext.AppendField(nil, r.columns[i].of, v))})
+		if c.skipped == "" && (err != nil || !isSame(printed, c.key[i])) {
+			return errors.New("it differs from the key: remove it if you have changed the key")
+		}
+		c.key[i] = v
+	}
+	return nil
+}
+
 func (r *changeReader) read(rec *rowfile.Record) (*change, error) {
 	c := r.newChange("", unknown, make([][]byte, r.row.keys))
 	if rec.Problem != nil {
@@ -282,6 +323,11 @@ func (r *changeReader) read(rec *rowfile.Record) (*change, error) {
 		}
 		if err := set(c, rec.Values[i]); err != nil {
 			return nil, fmt.Errorf("field %s: %w", name, err)
+		}
+	}
+	if i := slices.Index(rec.Names, keyBytesField); i >= 0 {
+		if err := r.setKeyBytes(c, rec.Values[i]); err != nil {
+			return nil, fmt.Errorf("field %s: %w", keyBytesField, err)
 		}
 	}
 	if kindsOfChanges[c.kind] == "" {

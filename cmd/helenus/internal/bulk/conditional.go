@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -32,7 +33,12 @@ func (j *loadJob) applyConditionally(ctx context.Context, c *change, line int) e
 	if err != nil {
 		return skipError{err}
 	}
-	res, err := j.out.Execute(ctx, text, values, true)
+	// A serial quorum of all data centers need not share a node with the local one that the application's conditions use.
+	params := wire.QueryParams{Values: values, Flags: wire.FlagSerial, SerialConsistency: cql.Serial}
+	if j.load.Level.IsLocal() {
+		params.SerialConsistency = cql.LocalSerial
+	}
+	res, err := j.out.ExecuteWith(ctx, text, params, true)
 	if err != nil {
 		return err
 	}

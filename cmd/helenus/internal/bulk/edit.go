@@ -43,6 +43,8 @@ type editing struct {
 	scope *scope
 	// assigned has an element for each of layout.new, and olds one for each of layout.old.
 	assigned, olds []derived
+	// inputs has for each of "assigned" the columns of "all" from which its value comes.
+	inputs [][]int
 	// all lists the columns of the scope, outside of the key.
 	all       []int
 	timestamp int64
@@ -157,7 +159,7 @@ func (r *editing) planColumns(ctx context.Context) error {
 			r.scope = &t.partition
 		}
 		names, _ := a.Value.Names()
-		d.from = -1 // it keeps the TTL of the value that it replaces
+		r.inputs = append(r.inputs, sliceutil.Filter(t.values(t.columns[d.column].scope), func(i int) bool { return slices.Contains(names, t.columns[i].Name) }))
 		used = append(append(used, names...), a.Column)
 		r.assigned = append(r.assigned, d)
 		r.layout.new = append(r.layout.new, d.column)
@@ -192,9 +194,16 @@ func (r *editing) change(row [][]byte, now int64) (*change, error) {
 	for _, d := range r.olds {
 		c.old[d.column] = versionOf(r.rows.cellOf(row, d, &t.columns[d.column], whole), now)
 	}
-	for _, d := range r.assigned {
+	for n, d := range r.assigned {
 		c.kind = updated
+		// A value keeps the TTL of the one that it replaces. Otherwise it expires with those from which it comes, or with its row.
 		at := r.rows.overall(row, d.column)
+		if at.time != unknown || !slices.Contains(r.inputs[n], d.from) {
+			d.from = -1
+		}
+		if at.time == unknown {
+			at = r.rows.overall(row, r.inputs[n]...)
+		}
 		if at.time == unknown {
 			at = whole
 		}

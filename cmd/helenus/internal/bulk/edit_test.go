@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -168,9 +170,9 @@ func TestRefusalsBeforeTheFirstWrite(t *testing.T) {
 
 		for _, step := range [][2]string{{"ALTER TABLE k.m WITH gc_grace_seconds = 30", "older than gc_grace_seconds"}, {"TRUNCATE k.m", "was truncated"}} {
 			b.run(step[0])
-			if _, err := b.revert("m", "done").Run(harness.Context(t)); err == nil || !strings.Contains(err.Error(), step[1]) {
-				t.Error(err)
-			}
+			r := b.revert("m", "done")
+			r.Revive = false
+			b.fails(r, step[1])
 		}
 	})
 }
@@ -365,6 +367,73 @@ func TestCopyMatchesFields(t *testing.T) {
 		for _, err := range []error{copyErr, diffErr} {
 			if err == nil || !strings.Contains(err.Error(), "the values have the fields (street, city)") {
 				t.Errorf("the error is %v", err)
+			}
+		}
+	})
+}
+
+func TestEditKeepsTheBytesOfItsKey(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (p frozen<tuple<int, text>>, n varint, v int, PRIMARY KEY ((p, n)))")
+		shortTuple, paddedNumber := []byte{0, 0, 0, 4, 0, 0, 0, 1}, []byte{0, 7}
+		q := wire.Query{Text: []byte("INSERT INTO k.t (p, n, v) VALUES (?, ?, 1)")}
+		q.Consistency, q.Values = cql.One, bound([][]byte{shortTuple, paddedNumber})
+		_, err := b.conn.Do(wire.OpQuery, q.Append(nil, b.conn.Version()))
+		b.must(err)
+		b.counts(b.edit("t", "f", "v = 2", ""), 1, 0)
+		b.shows("SELECT JSON v FROM k.t", `{"v": 2}`)
+		b.counts(b.edit("t", "g", "", "v = 2"), 1, 0)
+		b.shows("SELECT JSON v FROM k.t", "")
+		b.write("edited", strings.Replace(b.read("g"), `"n":7`, `"n":8`, 1))
+		b.fails(b.revert("t", "edited"), "differs from the key")
+		b.counts(b.revert("t", "g"), 1, 0)
+		b.shows("SELECT JSON v FROM k.t", `{"v": 2}`)
+	})
+}
+
+func TestNewValueExpiresWithItsOrigin(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (p int PRIMARY KEY, lasting int, brief int, renamed int, computed int)",
+			"UPDATE k.t SET lasting = 1 WHERE p = 1", "UPDATE k.t USING TTL 1000 SET brief = 2 WHERE p = 1")
+		b.counts(b.edit("t", "f", "renamed = brief, computed = brief + p, lasting = brief", ""), 1, 0)
+		b.shows("SELECT JSON ttl(renamed) / 100 AS a, ttl(computed) / 100 AS b, ttl(lasting) AS c FROM k.t", `{"a": 9, "b": 9, "c": null}`)
+	})
+}
+
+func TestChangeFilesArePrivate(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.createBoth("(p int PRIMARY KEY, v int)", "UPDATE %s SET v = 1 WHERE p IN (1, 2)")
+		b.counts(b.edit("t", "whole", "v = 2", ""), 2, 0)
+		b.run("UPDATE k.t" + ahead() + " SET v = 3 WHERE p = 1")
+		b.counts(b.edit("t", "part", "v = 4", ""), 1, 1)
+		b.differs(b.diff("old", "t", ""), Differences{Listed: 2})
+		for _, file := range []string{"whole", "part", "part" + rejectsSuffix, "diff"} {
+			info, err := os.Stat(b.path(file))
+			if b.must(err); info.Mode().Perm() != 0o600 && runtime.GOOS != "windows" {
+				t.Errorf("%s has the mode %v", file, info.Mode())
+			}
+		}
+	})
+}
+
+func TestSerialLevelFitsConsistency(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBedWith(t, 1, "cql_dialect: 6.0")
+		b.run("CREATE TABLE k.t (p int PRIMARY KEY, v text) WITH transactional_mode = 'full'", "INSERT INTO k.t (p, v) VALUES (1, 'old')")
+		for level, serial := range map[cql.Consistency]cql.Consistency{cql.LocalQuorum: cql.LocalSerial, cql.Quorum: cql.Serial} {
+			e, fits := b.edit("t", fmt.Sprint(level), "v = v + '!'", ""), false
+			e.Level = level
+			b.host(&e.Server, func(op wire.Opcode, body []byte) cql.ErrorCode {
+				if op == wire.OpExecute && bytes.Contains(body, []byte("old!")) {
+					fits = bytes.HasSuffix(body, wire.AppendShort(nil, uint16(serial)))
+				}
+				return 0
+			})
+			if b.counts(e, 1, 0); !fits {
+				t.Errorf("%v does not use %v", level, serial)
 			}
 		}
 	})

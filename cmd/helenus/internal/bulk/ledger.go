@@ -151,7 +151,7 @@ func (g *ledger) add(c *chunk) error {
 
 func (g *ledger) reject(r rejection) (size int, err error) {
 	if g.rejects == nil {
-		if g.rejects, err = os.OpenFile(g.rejectsFile, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666); err != nil {
+		if g.rejects, err = os.OpenFile(g.rejectsFile, os.O_WRONLY|os.O_CREATE|os.O_APPEND, fileMode(g.load.replay != nil)); err != nil {
 			return 0, err
 		}
 	}

@@ -30,6 +30,8 @@ type Destination struct {
 	// Overwrite replaces the files of an earlier run, whether that was finished or not.
 	Overwrite bool
 
+	// private says that only the user may read the files.
+	private bool
 	// lacksOverwrite says that the command has no flag for Overwrite.
 	lacksOverwrite bool
 	// truncated is when the target of a copy was last truncated, by the client's clock. A run that began earlier is not continued.
@@ -208,7 +210,7 @@ func (o *output) parts() (names []string) {
 // beginFile opens the current file at the recorded size.
 func (o *output) beginFile() (err error) {
 	if o.joiner = (parquetfile.Joiner{}); o.Stream == nil {
-		if o.file, err = continueFile(o.fileName(o.state.File)+partialSuffix, o.state.Size); err != nil {
+		if o.file, err = continueFile(o.fileName(o.state.File)+partialSuffix, o.state.Size, fileMode(o.private)); err != nil {
 			return err
 		}
 	}

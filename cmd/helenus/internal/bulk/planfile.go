@@ -75,7 +75,7 @@ func (p planFile) finish() error {
 func (p planFile) copyAccepted(name string) error {
 	planned, unopened := os.Open(p.path)
 	rejected, unlisted := os.Open(p.rejects())
-	to, err := os.Create(name)
+	to, err := continueFile(name, 0, fileMode(true))
 	defer func() { _, _, _ = planned.Close(), rejected.Close(), to.Close() }() // they may be nil, and Sync reports a failed write
 	if err = cmp.Or(unopened, unlisted, err); err != nil {
 		return err

@@ -44,9 +44,17 @@ func readProgress(file string, state any) (found bool, err error) {
 	return true, nil
 }
 
+// fileMode returns the mode of a new file with rows. A private one is a change file or its like, which nobody has asked to be exported.
+func fileMode(private bool) fs.FileMode {
+	if private {
+		return 0o600
+	}
+	return 0o666
+}
+
 // continueFile opens a file for writing after its first bytes, and removes the rest. Those bytes must exist.
-func continueFile(name string, size int64) (*os.File, error) {
-	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
+func continueFile(name string, size int64, mode fs.FileMode) (*os.File, error) {
+	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, mode)
 	if err != nil {
 		return nil, err
 	}

@@ -80,8 +80,9 @@ func (r *replay) readChange(from *changeReader, rec *rowfile.Record) (*change, e
 		return nil, fmt.Errorf("%v is transactional, and ignores the timestamps by which later writes would win", from)
 	case c.timestamp < r.watch.Truncated:
 		return nil, fmt.Errorf("%v was truncated after the change, so a write would bring rows back", from)
-	case time.Since(time.UnixMicro(c.timestamp)) > r.target.gcGrace():
-		return nil, fmt.Errorf("the change is older than gc_grace_seconds of %v, so a write could bring back what was deleted since", from)
+	case !r.revives && time.Since(time.UnixMicro(c.timestamp)) > r.target.gcGrace():
+		return nil, fmt.Errorf("the change is older than gc_grace_seconds of %v, so a write could bring back what was deleted since. "+
+			"helenus revert --revive accepts that", from)
 	}
 	if r.reverts {
 		c.reverse()

@@ -19,7 +19,7 @@ type Revert struct {
 	File string
 	// Only lists the kinds of changes that are taken back. It may be nil if the file has one kind.
 	Only []string
-	// Revive accepts that the revert of a conditional deletion brings back a row which the application has deleted too.
+	// Revive accepts that rows come back which the application has deleted since, if a deletion was conditional or the tombstones may be purged.
 	Revive bool
 	// Preview is as in Edit.
 	Preview io.Writer

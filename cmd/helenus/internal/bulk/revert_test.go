@@ -86,3 +86,17 @@ func TestBackdatedDifferenceIsListed(t *testing.T) {
 		b.shows("SELECT JSON p FROM k.t WHERE v = 1 ALLOW FILTERING", `{"p": 2}`)
 	})
 }
+
+func TestReviveOverridesGrace(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.createBoth("(p int PRIMARY KEY, v int) WITH gc_grace_seconds = 0", "INSERT INTO %s (p, v) VALUES (1, 1)")
+		b.differs(b.mistake("DELETE FROM k.t WHERE p = 1"), Differences{Listed: 1})
+		r := b.revert("t", "diff")
+		r.Revive = false
+		b.fails(r, "--revive")
+		r.Revive = true
+		b.counts(r, 1, 0)
+		b.shows("SELECT JSON v FROM k.t", `{"v": 1}`)
+	})
+}

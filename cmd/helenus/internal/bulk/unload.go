@@ -115,6 +115,7 @@ func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 	}
 	r.limit = throttle.Average(int64(u.Rate), time.Now())
 	pager := tableio.NewPager(u.Memory, u.Jobs, min(pageRows, cmp.Or(u.Rate, pageRows)))
+	u.private = u.scan != nil
 	r.out, err = openOutput(u.Destination, r.layout, job, len(r.queries), func() (measuredScales, error) { return r.measureScales(ctx, pager) })
 	if err != nil {
 		return 0, err

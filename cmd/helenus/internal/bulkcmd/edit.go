@@ -149,7 +149,7 @@ func RevertCommand() *cobra.Command {
 	preview := addDryRun(cmd)
 	var r bulk.Revert
 	cmd.Flags().StringSliceVar(&r.Only, "only", nil, "the kinds of changes to take back: deletions, insertions, updates")
-	cmd.Flags().BoolVar(&r.Revive, "revive", false, "after delete --conditional, bring rows back even if the application has deleted them again")
+	cmd.Flags().BoolVar(&r.Revive, "revive", false, "after delete --conditional or gc_grace_seconds, bring rows back even if the application has deleted them again")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := bulk.ParseTableName(args[0])
 		isKind := func(word string) bool { return slices.Contains(bulk.AllKinds, word) }
