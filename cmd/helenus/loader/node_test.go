@@ -2,6 +2,7 @@ package loader
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"path"
 	"regexp"
@@ -344,5 +345,31 @@ func TestMissingFilesAreNamed(t *testing.T) {
 			r.load(disk, NodeOptions{}, want, "k.b: 1 partitions", "not complete")
 		}
 		r.load(r.disk(0), NodeOptions{Directories: []string{"elsewhere"}}, "not a directory of the node")
+	})
+}
+
+// TestStaleReplicaDoesNotDoubleValues loads at ONE through a node that has missed the writes of a counter and a list.
+func TestStaleReplicaDoesNotDoubleValues(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		r := startRig(t, 3, 3, "hinted_handoff_enabled: false\n")
+		r.run("CREATE TABLE k.n (k int PRIMARY KEY, n counter)", "CREATE TABLE k.l (k int PRIMARY KEY, l list<int>)", "CREATE TABLE k.t (k int PRIMARY KEY)")
+		r.must(r.Nodes[0].Kill())
+		<-time.After(20 * time.Second)
+		for _, text := range []string{"UPDATE k.n SET n = n + 5 WHERE k = 1", "UPDATE k.l SET l = l + [1] WHERE k = 1", "INSERT INTO k.t (k) VALUES (1)"} {
+			r.query(1, cql.Quorum, text)
+		}
+		r.must(r.Revive(t.Context(), r.Nodes[0]))
+		<-time.After(20 * time.Second)
+		disk, o := r.disk(1), NodeOptions{Options: r.options(), Out: io.Discard}
+		o.Consistency = cql.One
+		r.must(LoadNode(harness.Context(t), disk, "data", o))
+		r.expect(map[string]string{"n": "{k: 1, n: 5}", "l": "{k: 1, l: [1]}"})
+
+		r.must(r.Nodes[1].Kill())
+		r.must(r.Nodes[2].Kill())
+		<-time.After(20 * time.Second)
+		var out strings.Builder
+		o.Out = &out
+		r.says(fmt.Sprint(LoadNode(harness.Context(t), disk, "data", o), &out), "not complete", "need a quorum", "k.t: 1 partitions")
 	})
 }
