@@ -143,6 +143,9 @@ func (x *excerptSchema) copyTable(t *schema.Table) error {
 		id = begun.ID
 	}
 	n, err := t.Moved(x.AsKeyspace, name, id)
+	if x.AsKeyspace == x.Keyspace {
+		addMasks(n, x.current.Table(x.Keyspace, t.Name))
+	}
 	if t.View != nil {
 		n.View = new(*t.View)
 		n.View.Base = x.copies[t.View.Base].ID

@@ -105,6 +105,7 @@ func (p *pastCopier) define(k *schema.Keyspace) (changes []schema.Change, err er
 	if err != nil {
 		return nil, err
 	}
+	addMasks(t, k.Tables.At(p.Table))
 	t.Indexes, t.Options.CDC, t.Options.Transactions, t.Options.Comment = nil, nil, schema.Transactions{}, comment
 	// The table is built in a schema of its own, in which a type that has gained fields since can replace the old one.
 	own := []schema.Change{&schema.PutKeyspace{Name: k.Name, Replication: k.Replication}}

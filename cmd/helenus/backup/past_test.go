@@ -30,7 +30,8 @@ type pastRig struct {
 }
 
 func startPastRig(t *testing.T, nodes int) *pastRig {
-	r := &pastRig{rig: &rig{Site: site.Start(t, nodes, "num_tokens: 4\nauto_repair: false\nundo_window: 1h\nmaterialized_views_enabled: true\ncql_dialect: '6.0'")}}
+	const features = "materialized_views_enabled: true\ndynamic_data_masking_enabled: true\ncql_dialect: '6.0'"
+	r := &pastRig{rig: &rig{Site: site.Start(t, nodes, "num_tokens: 4\nauto_repair: false\nundo_window: 1h\n"+features)}}
 	r.conn, r.admin = r.Login("cassandra"), fmt.Sprint(r.Nodes[0].Host(), ":", r.Nodes[0].AdminPort())
 	time.Sleep(5 * time.Second) // the nodes become voters
 	r.Run(r.conn, fmt.Sprintf("CREATE KEYSPACE ks WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': %d}", nodes))
