@@ -44,7 +44,8 @@ func (j *loadJob) applyChunk(ctx context.Context, c *chunk) (err error) {
 	}
 	checked := r.watch.Check(ctx, &j.out.Link)
 	if errors.Is(checked, tablewatch.ErrEmptied) {
-		// The first job that notices ends the context of all jobs.
+		// The first job that notices ends the context of all jobs, to which the connection belongs.
+		j.out.Close()
 		return undecidedError{errors.Join(checked, j.withdraw(context.WithoutCancel(ctx), c, changes))}
 	}
 	return cmp.Or(err, checked)
@@ -118,59 +119,6 @@ func (j *loadJob) findHalfRows(ctx context.Context, c *chunk, changes []*change)
 		}
 	}
 	return reasons, err
-}
-
-// withdraw deletes what the changes of a chunk have written after a TRUNCATE or a DROP, on a server that does not refuse such writes. Each
-// deletion has the timestamp of its change, so it removes nothing that was written after the command had begun.
-func (j *loadJob) withdraw(ctx context.Context, c *chunk, changes []*change) error {
-	j.out.Close() // the connection belongs to another context
-	j.reset()
-	for i, x := range changes {
-		if x.skipped != "" || x.timestamp == unknown || x.kind == deleted {
-			continue
-		}
-		s, err := j.setKey(x)
-		if err != nil {
-			continue // a line without its key was not written
-		}
-		columns, err := j.presentColumns(ctx, x, s)
-		if err != nil {
-			return err
-		}
-		j.current.Index = i
-		switch {
-		case len(columns) == 0: // a needless tombstone would hide the row if the table's snapshot is restored
-		case x.kind == inserted:
-			j.addDeletion(x, s)
-		default:
-			j.addDeletion(x, s, columns...)
-		}
-	}
-	var v verdicts
-	v.send(ctx, j, j.writes, c)
-	return v.failure
-}
-
-// presentColumns returns those columns of a change that have a value in the table. For an inserted row it looks at the first key column.
-func (j *loadJob) presentColumns(ctx context.Context, c *change, s *scope) (present []int, err error) {
-	columns := c.written()
-	if c.kind == inserted {
-		columns = []int{0}
-	}
-	if len(columns) == 0 {
-		return nil, nil
-	}
-	query := "SELECT " + j.quotedNames(columns) + " FROM " + j.name + s.where + " LIMIT 1"
-	result, err := j.out.Execute(ctx, query, bound(c.key[:s.keys]), true)
-	if err != nil || len(result.Rows) == 0 {
-		return nil, err
-	}
-	for i, value := range result.Rows[0] {
-		if value != nil {
-			present = append(present, columns[i])
-		}
-	}
-	return present, nil
 }
 
 func (t *table) quotedNames(columns []int) string {

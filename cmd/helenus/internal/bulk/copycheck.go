@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // readDrops returns for each column the least timestamp that its last DROP does not hide, or "unknown" if it was never dropped.
@@ -50,8 +49,10 @@ func (j copyJob) outcomes(ctx context.Context, rows [][][]byte, positions []int)
 	for _, n := range positions {
 		keys[n] = keyOf(rows[n], j.target, j.derived)
 	}
-	columns := sliceutil.Map(j.derived[j.target.row.keys:], func(d derived) int { return d.column })
-	err := j.writer.readBack(ctx, keys, columns, func(n int, stored [][]byte) { all[n] = j.outcome(rows[n], stored) })
+	isCopied := func(i int) bool {
+		return i >= j.target.row.keys && slices.ContainsFunc(j.derived, func(d derived) bool { return d.column == i })
+	}
+	err := j.writer.readBack(ctx, keys, isCopied, func(n int, stored [][]byte) { all[n] = j.outcome(rows[n], stored) })
 	return all, err
 }
 

@@ -3,6 +3,7 @@ package bulk
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"strings"
@@ -151,6 +152,36 @@ func TestUnguardedWritesAreWithdrawn(t *testing.T) {
 		if rows := b.run("SELECT a FROM k.t").Rows; len(rows) != 9 {
 			t.Errorf("%d rows have no tombstone, want 9", len(rows))
 		}
+	})
+}
+
+// TestSlowTruncationLeavesNoRows shows a TRUNCATE only some chunks after its start, as Cassandra does.
+func TestSlowTruncationLeavesNoRows(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newFilledBed(t, 1)
+		e := b.edit("t", "f", "a = a + 'after'", "")
+		e.Jobs, e.Rate = 1, 10
+		writes := 0
+		b.host(&e.Server, func(op wire.Opcode, body []byte) cql.ErrorCode {
+			if at := bytes.Index(body, []byte(wire.OptionTableGuard)); at >= 0 {
+				body[at] = 'X'
+			}
+			if op == wire.OpExecute && bytes.Contains(body, []byte("beforeafter")) {
+				writes++
+				if writes == 20 { // the table keeps 15 writes of earlier chunks
+					kept := b.run("SELECT JSON p, a, writetime(a) AS time FROM k.t WHERE a = 'beforeafter' LIMIT 15 ALLOW FILTERING")
+					b.run("TRUNCATE k.t")
+					for _, row := range kept.Rows {
+						var x struct{ P, Time int64 }
+						b.must(json.Unmarshal(row[0], &x))
+						b.run(fmt.Sprintf("UPDATE k.t USING TIMESTAMP %d SET a = 'beforeafter' WHERE p = %d", x.Time, x.P))
+					}
+				}
+			}
+			return 0
+		})
+		b.fails(e, "truncated")
+		b.shows("SELECT JSON * FROM k.t", "")
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tablewatch"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client/remote"
@@ -96,6 +97,8 @@ type loading struct {
 	first *openInput
 	// keys is nil unless this command has created the table. Only the goroutine that reads the files uses it.
 	keys *keyWatch
+	// passedOn counts the rows of the current file that have gone to the jobs. Only the goroutine that reads the files changes it.
+	passedOn int64
 	// firstPasses is nil unless another loading makes the changes, and this one only looks at their rows again.
 	firstPasses <-chan firstPass
 }
@@ -132,6 +135,9 @@ func (l *Load) Run(ctx context.Context) (Counts, error) {
 	}
 	if err != nil {
 		err = cmp.Or(context.Cause(ctx), err)
+	}
+	if l.replay != nil && errors.Is(err, tablewatch.ErrTruncated) {
+		err = errors.Join(err, r.withdrawAll(ctx))
 	}
 	if l.replay != nil {
 		err = l.replay.end(r.ledger, err)
@@ -287,6 +293,7 @@ func (r *loading) send(ctx context.Context, c *chunk) error {
 	if err := cmp.Or(r.awaitTurn(ctx, c), r.memory.Acquire(ctx, c.memory)); err != nil {
 		return err
 	}
+	r.passedOn = c.after.Rows
 	c.timestamp, c.turn = r.clock.Reserve(len(c.records)+r.table.row.insert.SpareTimestamps()), r.table.order.nextTurn()
 	for _, queue := range []chan *chunk{r.unsettled, r.todo} {
 		select {

@@ -16,9 +16,9 @@ import (
 // The server accepts a write that a newer value or deletion hides, and CQL does not show the time of a deletion. So only a read tells
 // whether a write with an old timestamp has had an effect.
 
-// readBack reads some columns of the rows with the given keys, and passes over a key that is nil. The callback gets the position of each
+// readBack reads the chosen columns of the rows with the given keys, and passes over a key that is nil. The callback gets the position of each
 // key, and a value for each column of the table, or nil if the row is missing.
-func (j *loadJob) readBack(ctx context.Context, keys [][][]byte, columns []int, visit func(n int, stored [][]byte)) error {
+func (j *loadJob) readBack(ctx context.Context, keys [][][]byte, chosen func(column int) bool, visit func(n int, stored [][]byte)) error {
 	for _, s := range []*scope{&j.row, &j.partition} {
 		var positions []int
 		for n, key := range keys {
@@ -26,7 +26,7 @@ func (j *loadJob) readBack(ctx context.Context, keys [][][]byte, columns []int, 
 				positions = append(positions, n)
 			}
 		}
-		selected := sliceutil.Filter(s.columns, func(i int) bool { return i == 0 || slices.Contains(columns, i) })
+		selected := sliceutil.Filter(s.columns, func(i int) bool { return i == 0 || chosen(i) })
 		query := "SELECT " + j.quotedNames(selected) + " FROM " + j.name + s.where + " LIMIT 1"
 		for part := range slices.Chunk(positions, lookupsAtOnce) {
 			results, err := j.out.ReadAll(ctx, query, sliceutil.Map(part, func(n int) []wire.Value { return bound(keys[n][:s.keys]) }))
@@ -62,7 +62,7 @@ func sameContent(t *types.Type, a, b []byte) bool {
 func (j *loadJob) checkEffects(ctx context.Context, c *chunk, changes []*change) error {
 	reverts := j.load.replay.reverts
 	keys, checked := make([][][]byte, len(changes)), make([][]int, len(changes))
-	var columns []int
+	chosen := make([]bool, len(j.columns))
 	for n, x := range changes {
 		if c.records[n].Problem != nil || x.timestamp == unknown {
 			continue
@@ -73,12 +73,10 @@ func (j *loadJob) checkEffects(ctx context.Context, c *chunk, changes []*change)
 			keys[n] = x.key
 		}
 		for _, i := range checked[n] {
-			if !slices.Contains(columns, i) {
-				columns = append(columns, i)
-			}
+			chosen[i] = true
 		}
 	}
-	return j.readBack(ctx, keys, columns, func(n int, stored [][]byte) {
+	return j.readBack(ctx, keys, func(i int) bool { return chosen[i] }, func(n int, stored [][]byte) {
 		if reverts {
 			c.records[n].Problem = j.revertProblem(changes[n], checked[n], stored)
 		} else {

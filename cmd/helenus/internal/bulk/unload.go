@@ -106,6 +106,8 @@ type unloading struct {
 // undecidedError ends a run that the same command does not simply continue. For example, the user must choose a flag.
 type undecidedError struct{ error }
 
+func (e undecidedError) Unwrap() error { return e.error }
+
 // Run unloads, and returns the number of rows in the files. After an error, an equal Unload continues, unless it writes to a stream.
 func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 	r := &unloading{Unload: u, layout: rowfile.Layout{Format: u.Format, Scale: u.Scale, PlainTypes: u.PlainTypes, EscapeFormulas: u.EscapeFormulas}}

@@ -23,6 +23,9 @@ import (
 // ErrEmptied is wrapped by the errors that report a TRUNCATE or a DROP.
 var ErrEmptied = errors.New("while the command ran")
 
+// ErrTruncated is wrapped by those that report a TRUNCATE.
+var ErrTruncated = fmt.Errorf("was truncated %w", ErrEmptied)
+
 // Table identifies a table.
 type Table struct {
 	Keyspace, Name string
@@ -165,7 +168,7 @@ func (w *Watch) ask(ctx context.Context, link *tableio.Link) error {
 	}
 	truncated, err := t.truncationIn(local.Rows)
 	if truncated > w.since {
-		return fmt.Errorf("%s.%s was truncated %w", t.Keyspace, t.Name, ErrEmptied)
+		return fmt.Errorf("%s.%s %w", t.Keyspace, t.Name, ErrTruncated)
 	}
 	return err
 }
