@@ -143,6 +143,7 @@ func (r *copying) plan(ctx context.Context, from, to *source) (_ *scan, err erro
 	r.rows.addStamps(from.values(&from.row, &from.partition))
 	queries, err := r.rows.prepare(ctx, "")
 	s := &scan{queries: queries, newJob: func(j *unloadJob, number int) scanJob {
+		j.reader.Sieve = r.rows.sieve
 		return copyJob{r, j, r.target.newJob(number), new(from.load.link(number))}
 	}}
 	s.columns = sliceutil.Map(r.derived, func(d derived) wire.ColumnSpec {

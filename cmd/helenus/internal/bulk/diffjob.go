@@ -24,7 +24,9 @@ type diffJob struct {
 
 func (r *comparing) newJob(j *unloadJob, number int) scanJob {
 	from, to := r.from.scanned.load, r.to.scanned.load
-	return &diffJob{comparing: r, out: j, other: tableio.Reader{Link: to.link(number), Pager: j.reader.Pager}, askFrom: from.link(number), askTarget: to.link(number)}
+	j.reader.Sieve = r.from.scanned.sieve
+	other := tableio.Reader{Link: to.link(number), Pager: j.reader.Pager, Sieve: r.to.scanned.sieve}
+	return &diffJob{comparing: r, out: j, other: other, askFrom: from.link(number), askTarget: to.link(number)}
 }
 
 func (j *diffJob) close() {

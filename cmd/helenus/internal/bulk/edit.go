@@ -139,7 +139,10 @@ func (r *editing) plan(ctx context.Context, src *source) (_ *scan, err error) {
 		suffix = " PER PARTITION LIMIT 1"
 	}
 	queries, err := r.rows.prepare(ctx, suffix)
-	s := &scan{queries: queries, columns: r.layout.specs(), newJob: func(j *unloadJob, _ int) scanJob { return editJob{r, j} }}
+	s := &scan{queries: queries, columns: r.layout.specs(), newJob: func(j *unloadJob, _ int) scanJob {
+		j.reader.Sieve = r.rows.sieve
+		return editJob{r, j}
+	}}
 	s.job = fingerprint(src.session.Server.Cluster, src.id, queries, r.Where.NullTests, r.layout.new, sliceutil.Map(r.assigned, func(d derived) int { return d.at }))
 	return s, err
 }

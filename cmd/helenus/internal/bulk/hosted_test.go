@@ -151,3 +151,33 @@ func TestUnloadTriesSmallerPages(t *testing.T) {
 		}
 	})
 }
+
+// TestFailingFilterIsTestedRowByRow lets the server fail each scan that filters, as Cassandra does for a rare condition among many tombstones.
+func TestFailingFilterIsTestedRowByRow(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		const definition = " (p int, c int, s int STATIC, v int, PRIMARY KEY (p, c))"
+		b.run("CREATE TABLE k.t"+definition, "CREATE TABLE k.u"+definition, "INSERT INTO k.t (p, s) VALUES (-1, 1)")
+		for c := range 200 {
+			b.run(fmt.Sprintf("INSERT INTO k.t (p, c, v) VALUES (%d, %d, %d)", c%2, c, c%50))
+		}
+		c, d := b.copy("t", "u", ""), b.diff("t", "u", "")
+		deletion, update, keyed := b.edit("t", "f", "", "v = 7"), b.edit("t", "g", "s = 2", "s = 1"), b.edit("t", "h", "", "c = 8")
+		c.Where, d.Where = deletion.Where, deletion.Where
+		for _, s := range []*Server{&c.From, &d.From, &d.To, &deletion.Server, &update.Server, &keyed.Server} {
+			b.host(s, func(op wire.Opcode, body []byte) cql.ErrorCode {
+				if op == wire.OpQuery && bytes.Contains(body, []byte("ALLOW FILTERING")) {
+					return cql.CodeReadFailure
+				}
+				return 0
+			})
+		}
+		b.differs(d, Differences{Listed: 4})
+		b.counts(c, 4, 0)
+		b.differs(d, Differences{})
+		b.counts(deletion, 4, 0)
+		b.counts(update, 1, 0)
+		b.fails(keyed, "refused")
+		b.shows("SELECT JSON count(v) AS n, sum(s) AS s FROM k.t", `{"n": 196, "s": 2}`)
+	})
+}

@@ -27,6 +27,8 @@ type selection struct {
 	nullTests []int
 	// stamps has the position of each column's write times, which its TTLs follow. It is 0 if they are not selected.
 	stamps []int
+	// sieve is nil unless the server can test the filter on single rows. The method prepare sets it.
+	sieve *tableio.Sieve
 }
 
 func (s *source) newSelection(filter clause.Filter) (*selection, error) {
@@ -80,20 +82,49 @@ func (q *selection) prepare(ctx context.Context, suffix string) (queries []strin
 		return nil, err
 	}
 	listed := sliceutil.Map(q.columns, func(c column) remote.Column { return c.Column })
+	condition, unfiltered := strings.Join(sliceutil.Map(q.filter.Relations, clause.Expression.String), " AND "), map[string]string{}
 	for _, within := range tokenClauses(q.session, q.load.Keyspace, listed) {
-		relations := sliceutil.Map(q.filter.Relations, clause.Expression.String)
-		if len(relations) == 0 {
+		if condition == "" {
 			queries = append(queries, q.text()+within+suffix)
 			continue
 		}
 		// The token range comes last, so that a LIMIT at the end of the filter is an error.
-		where := " WHERE " + strings.Join(relations, " AND ") + strings.Replace(within, "WHERE", "AND", 1)
-		queries = append(queries, q.text()+where+suffix+" ALLOW FILTERING")
+		query := q.text() + " WHERE " + condition + strings.Replace(within, "WHERE", "AND", 1) + suffix + " ALLOW FILTERING"
+		queries, unfiltered[query] = append(queries, query), q.text()+within+suffix
 	}
 	if _, err := q.load.resultColumns(ctx, queries[0]); err != nil {
 		return nil, fmt.Errorf("--where does not fit %v: %w", q, err)
 	}
+	if condition != "" {
+		q.planSieve(ctx, condition, unfiltered)
+	}
 	return queries, nil
+}
+
+// planSieve sets q.sieve, unless the condition restricts a column of the key, which a query can do only once.
+func (q *selection) planSieve(ctx context.Context, condition string, unfiltered map[string]string) {
+	test := func(s *scope) string { return q.text() + s.where + " AND " + condition + " LIMIT 1 ALLOW FILTERING" }
+	if _, err := q.load.resultColumns(ctx, test(&q.row)); err != nil {
+		return
+	}
+	keep := func(ctx context.Context, link *tableio.Link, rows [][][]byte) (kept [][][]byte, _ error) {
+		for len(rows) > 0 {
+			s, n := q.scopeOf(rows[0]), 1
+			for n < min(len(rows), lookupsAtOnce) && q.scopeOf(rows[n]) == s {
+				n++
+			}
+			results, err := link.ReadAll(ctx, test(s), sliceutil.Map(rows[:n], func(row [][]byte) []wire.Value { return bound(row[:s.keys]) }))
+			if err != nil {
+				return nil, err
+			}
+			for _, result := range results {
+				kept = append(kept, result.Rows...)
+			}
+			rows = rows[n:]
+		}
+		return kept, nil
+	}
+	q.sieve = &tableio.Sieve{Unfiltered: unfiltered, Keep: keep}
 }
 
 // passes reports whether a row meets the filter's tests for null.

@@ -23,11 +23,38 @@ type Reader struct {
 	Query string
 	// State is the paging state of the next page. It is nil before the first page and after the last.
 	State []byte
+	// Sieve may be nil. Once the server has failed to filter a page, "sieves" is set, and the reader uses it for all further pages.
+	Sieve  *Sieve
+	sieves bool
+}
+
+// Sieve replaces a query that filters. Cassandra ends a page only when it has enough matching rows, so the request for a rare condition
+// can read a whole token range, and fail at any page size.
+type Sieve struct {
+	// Unfiltered has for each query the one that reads all its rows.
+	Unfiltered map[string]string
+	// Keep returns those rows of a page that meet the condition.
+	Keep func(ctx context.Context, link *Link, rows [][][]byte) ([][][]byte, error)
 }
 
 // Next fetches as many rows as the memory of the client and of the node allows. A failed page is requested again with the same paging
 // state, so no row is missed or duplicated. Unless there is an error, the caller must call release when it is done with the rows.
 func (r *Reader) Next(ctx context.Context) (res client.Result, release func(), err error) {
+	res, release, err = r.nextPage(ctx)
+	if r.Sieve != nil && !r.sieves && (remote.Refused(err, cql.CodeReadFailure) || remote.Refused(err, cql.CodeReadTimeout)) {
+		r.sieves = true
+		res, release, err = r.nextPage(ctx)
+	}
+	if err != nil || !r.sieves {
+		return res, release, err
+	}
+	if res.Rows, err = r.Sieve.Keep(ctx, &r.Link, res.Rows); err != nil {
+		release()
+	}
+	return res, release, err
+}
+
+func (r *Reader) nextPage(ctx context.Context) (res client.Result, release func(), err error) {
 	_, err = r.retry(ctx, client.Transient, func() (err error) {
 		for {
 			release = r.awaitTurn()
@@ -69,7 +96,11 @@ func (r *Reader) fetch(ctx context.Context) (res client.Result, err error) {
 	if r.conn.MaxAnswer = r.pageBytes; r.Large {
 		r.conn.MaxAnswer = 0
 	}
-	q := wire.Query{Text: []byte(r.Query), QueryParams: wire.QueryParams{Consistency: r.Level, PageSize: int32(r.rows), PagingState: r.State}}
+	text := r.Query
+	if r.sieves {
+		text = r.Sieve.Unfiltered[text]
+	}
+	q := wire.Query{Text: []byte(text), QueryParams: wire.QueryParams{Consistency: r.Level, PageSize: int32(r.rows), PagingState: r.State}}
 	if res, err = r.conn.Do(wire.OpQuery, q.Append(nil, r.conn.Version())); err == nil && res.Metadata == nil {
 		err = errors.New("the answer does not describe its columns")
 	}
