@@ -151,7 +151,7 @@ func (t *target) list(w clause, name string, cells []row.Cell, now int64) step {
 	for i := range cells {
 		cells[i].Value = bytes.Clone(cells[i].Value)
 	}
-	return func(s *session) error {
+	return atQuorum(func(s *session) error {
 		list, err := t.current(s, w, name)
 		present := map[string]int{}
 		if len(list) > 0 {
@@ -177,7 +177,7 @@ func (t *target) list(w clause, name string, cells []row.Cell, now int64) step {
 			}
 		}
 		return err
-	}
+	})
 }
 
 // counterRow returns the steps that set the cluster's counters to their values in r. The row r is a live row from the SSTable, or nil.
@@ -188,7 +188,7 @@ func (t *target) counterRow(key []byte, r *row.Row) (steps []step) {
 			continue
 		}
 		at := r.Cells[i].Timestamp
-		steps = append(steps, func(s *session) error {
+		steps = append(steps, atQuorum(func(s *session) error {
 			if s.caution.skipsOld(at) {
 				return nil
 			}
@@ -203,7 +203,7 @@ func (t *target) counterRow(key []byte, r *row.Row) (steps []step) {
 			}
 			values := append([][]byte{types.AppendInt64(nil, lacks)}, w.values...)
 			return write("UPDATE "+t.name+" SET "+name+" = "+name+" + ?"+w.asWhere(), values, row.NoTimestamp, false)(s)
-		})
+		}))
 	}
 	return steps
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
@@ -25,6 +26,26 @@ type session struct {
 
 // step is one action of a write job, such as executing a statement. It holds its own copies of the values.
 type step func(*session) error
+
+// atQuorum runs a step that reads a value and then adds to it. A stale replica would make it add the same twice, so it reads and writes at
+// a quorum, also if the session has a lower level.
+func atQuorum(do step) step {
+	return func(s *session) error {
+		given := s.Level
+		defer func() { s.Level = given }()
+		if !slices.Contains([]cql.Consistency{cql.LocalQuorum, cql.EachQuorum, cql.All}, given) {
+			s.Level = cql.Quorum
+		}
+		if given == cql.LocalOne {
+			s.Level = cql.LocalQuorum
+		}
+		err := do(s)
+		if remote.Refused(err, cql.CodeUnavailable) { // the error is not wrapped, so that no caller advises a lower level
+			return fmt.Errorf("%s. Counters and lists are read before they are written, and need a quorum of their replicas", err.Error())
+		}
+		return err
+	}
+}
 
 const maxTries = 8
 
