@@ -412,7 +412,8 @@ func TestChangeFilesArePrivate(t *testing.T) {
 		b.differs(b.diff("old", "t", ""), Differences{Listed: 2})
 		for _, file := range []string{"whole", "part", "part" + rejectsSuffix, "diff"} {
 			info, err := os.Stat(b.path(file))
-			if b.must(err); info.Mode().Perm() != 0o600 && runtime.GOOS != "windows" {
+			b.must(err)
+			if info.Mode().Perm() != 0o600 && runtime.GOOS != "windows" {
 				t.Errorf("%s has the mode %v", file, info.Mode())
 			}
 		}
@@ -432,7 +433,8 @@ func TestSerialLevelFitsConsistency(t *testing.T) {
 				}
 				return 0
 			})
-			if b.counts(e, 1, 0); !fits {
+			b.counts(e, 1, 0)
+			if !fits {
 				t.Errorf("%v does not use %v", level, serial)
 			}
 		}
