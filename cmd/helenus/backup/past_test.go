@@ -30,7 +30,8 @@ type pastRig struct {
 }
 
 func startPastRig(t *testing.T, nodes int) *pastRig {
-	r := &pastRig{rig: &rig{Site: site.Start(t, nodes, "num_tokens: 4\nauto_repair: false\nundo_window: 1h\nmaterialized_views_enabled: true\ncql_dialect: '6.0'")}}
+	const features = "materialized_views_enabled: true\ndynamic_data_masking_enabled: true\ncql_dialect: '6.0'"
+	r := &pastRig{rig: &rig{Site: site.Start(t, nodes, "num_tokens: 4\nauto_repair: false\nundo_window: 1h\n"+features)}}
 	r.conn, r.admin = r.Login("cassandra"), fmt.Sprint(r.Nodes[0].Host(), ":", r.Nodes[0].AdminPort())
 	time.Sleep(5 * time.Second) // the nodes become voters
 	r.Run(r.conn, fmt.Sprintf("CREATE KEYSPACE ks WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': %d}", nodes))
@@ -235,7 +236,7 @@ func TestUndoKeepsLaterWrites(t *testing.T) {
 			file, err := r.diff(r.copyAt("t", start), start, end)
 			r.must(err)
 			time.Sleep(time.Second)
-			_, err = (&bulk.Revert{Server: r.server(), TableName: bulk.TableName{Keyspace: "ks", Table: "t"}, File: file}).Run(harness.Context(t))
+			_, err = (&bulk.Revert{Server: r.server(), TableName: bulk.TableName{Keyspace: "ks", Table: "t"}, File: file, Only: bulk.AllKinds}).Run(harness.Context(t))
 			r.must(err)
 			good.stop()
 			if got := r.numbers("SELECT k, v FROM ks.t"); fmt.Sprint(got) != fmt.Sprint(want) {

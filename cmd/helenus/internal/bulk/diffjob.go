@@ -24,7 +24,9 @@ type diffJob struct {
 
 func (r *comparing) newJob(j *unloadJob, number int) scanJob {
 	from, to := r.from.scanned.load, r.to.scanned.load
-	return &diffJob{comparing: r, out: j, other: tableio.Reader{Link: to.link(number), Pager: j.reader.Pager}, askFrom: from.link(number), askTarget: to.link(number)}
+	j.reader.Sieve = r.from.scanned.sieve
+	other := tableio.Reader{Link: to.link(number), Pager: j.reader.Pager, Sieve: r.to.scanned.sieve}
+	return &diffJob{comparing: r, out: j, other: other, askFrom: from.link(number), askTarget: to.link(number)}
 }
 
 func (j *diffJob) close() {
@@ -165,7 +167,11 @@ func (j *diffJob) confirm(ctx context.Context, sourceKey, key [][]byte) error {
 }
 
 func (j *diffJob) add(c *change) {
-	if c != nil {
-		j.lines = append(j.lines, j.layout.line(c))
+	if c == nil {
+		return
+	}
+	j.lines = append(j.lines, j.layout.line(c))
+	if c.skipped == "" { // the segment cannot end before it has got these lines
+		j.out.segment.kinds[kindsOfChanges[c.kind]]++
 	}
 }

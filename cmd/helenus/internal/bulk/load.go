@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tablewatch"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client/remote"
@@ -41,8 +42,10 @@ type Load struct {
 	MaxRejects int64
 	// Restart ignores the progress of an interrupted run.
 	Restart bool
-	// RoundKeys lets a value of the primary key lose the digits that its type cannot store. Round lets any other whole number do so.
-	RoundKeys, Round bool
+	// RoundKeys lets a value of the primary key lose the digits that its type cannot store.
+	RoundKeys bool
+	// WithoutTTLs accepts a file that lacks the TTLs of its table, and WithMasks accepts one that has masks in place of values.
+	WithoutTTLs, WithMasks bool
 
 	// replay is nil unless the file is a change file.
 	replay *replay
@@ -94,6 +97,8 @@ type loading struct {
 	first *openInput
 	// keys is nil unless this command has created the table. Only the goroutine that reads the files uses it.
 	keys *keyWatch
+	// passedOn counts the rows of the current file that have gone to the jobs. Only the goroutine that reads the files changes it.
+	passedOn int64
 	// firstPasses is nil unless another loading makes the changes, and this one only looks at their rows again.
 	firstPasses <-chan firstPass
 }
@@ -131,6 +136,9 @@ func (l *Load) Run(ctx context.Context) (Counts, error) {
 	if err != nil {
 		err = cmp.Or(context.Cause(ctx), err)
 	}
+	if l.replay != nil && errors.Is(err, tablewatch.ErrTruncated) {
+		err = errors.Join(err, r.withdrawAll(ctx))
+	}
 	if l.replay != nil {
 		err = l.replay.end(r.ledger, err)
 	}
@@ -152,6 +160,9 @@ func (r *loading) pass(ctx context.Context, jobs *errgroup.Group, start place, d
 
 func (r *loading) plan(ctx context.Context) (err error) {
 	if r.inputs, err = r.findInputs(); err != nil {
+		return err
+	}
+	if err := r.checkAllOmissions(ctx, r.inputs[1:]); err != nil {
 		return err
 	}
 	r.size = sliceutil.Sum(r.inputs, func(in input) int64 { return in.Size })
@@ -182,6 +193,9 @@ func (r *loading) plan(ctx context.Context) (err error) {
 		r.keys = newKeyWatch(sliceutil.Map(t.columns[:t.row.keys], func(c column) string { return c.Name }))
 	}
 	job := fingerprint(r.Targets[0].Address(), id, r.inputs, r.Read, r.Style, r.DeleteNulls, r.Rejects)
+	if r.replay != nil && r.replay.only != nil {
+		job = fingerprint(job, r.replay.only)
+	}
 	r.ledger, err = openLedger(r.Load, job, !slices.ContainsFunc(r.inputs, func(in input) bool { return in.isPipe }))
 	if err == nil && r.replay != nil {
 		err = r.replay.applied.read(r.ledger.state.Place.Rows)
@@ -216,6 +230,9 @@ func (r *loading) readAll(ctx context.Context, at place) (err error) {
 
 // readFile passes on the rows of one file, and returns io.EOF at its end. The earlier files have the size "before".
 func (r *loading) readFile(ctx context.Context, in *openInput, at place, before int64) (err error) {
+	if err := r.checkOmissions(in); err != nil {
+		return err
+	}
 	if in.Names != nil && r.replay == nil {
 		if _, err := r.table.match(in.Names, &in.input); err != nil {
 			return err
@@ -254,6 +271,9 @@ func (r *loading) readFile(ctx context.Context, in *openInput, at place, before 
 // nextRow reads a row. In a table that this command has created, the row gets a Problem if it would overwrite a different one.
 func (r *loading) nextRow(in *openInput) (rowfile.Record, error) {
 	rec, err := in.next()
+	for err == nil && r.replay != nil && r.replay.leavesOut(&rec) {
+		rec, err = in.next()
+	}
 	if err == nil && r.keys != nil && rec.Problem == nil {
 		rec.Problem = r.keys.check(&rec, &in.input)
 	}
@@ -273,6 +293,7 @@ func (r *loading) send(ctx context.Context, c *chunk) error {
 	if err := cmp.Or(r.awaitTurn(ctx, c), r.memory.Acquire(ctx, c.memory)); err != nil {
 		return err
 	}
+	r.passedOn = c.after.Rows
 	c.timestamp, c.turn = r.clock.Reserve(len(c.records)+r.table.row.insert.SpareTimestamps()), r.table.order.nextTurn()
 	for _, queue := range []chan *chunk{r.unsettled, r.todo} {
 		select {

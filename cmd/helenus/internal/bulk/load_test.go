@@ -31,6 +31,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 			"order_id,v,V\n1,a,b\n":                           "twice",
 			"v\na\n":                                          "lacks the column order_id",
 			"order_id,v\n1,\xe9\n":                            "--encoding",
+			"\xff\xfev\x00\x3d\xd8\n\x00":                     "damaged",
 			"order_id,v\nNA,a\n":                              "--null",
 			"order_id,v\n1,a\\\"b\n":                          "COPY FROM",
 			"order_id,v\n1\n":                                 `"line":2,"reason":"the row has 1 fields`,
@@ -145,8 +146,6 @@ func TestDoubtsAreNamed(t *testing.T) {
 			{"\"k\",\"v\"\n\"1\",\"\"\n", `""`, "", `{"v": null}`},
 			{"k,v\n1,a", "", "no line end", `{"v": "a"}`},
 			{"k,at\n1,2024-01-31 10:00:00.1234\n", "", "milliseconds", `{"v": null}`},
-			{"k,v\n1,a\\\\b\r\n", "", "COPY TO", `{"v": "a\\\\b"}`},
-			{"k,v\n1,a\\\\b\n1,a\\b\n", "", "", `{"v": "a\\b"}`},
 			{"k,v\n", "", "no rows", ""},
 		} {
 			b.run("TRUNCATE k.t")
@@ -202,16 +201,15 @@ func TestKeysAreRoundedOnRequest(t *testing.T) {
 	})
 }
 
-func TestWholeNumbersAreRoundedOnRequest(t *testing.T) {
+func TestWholeNumbersAreRoundedOutsideOfKeys(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		b := newBed(t, 1)
-		b.run("CREATE TABLE k.t (k int PRIMARY KEY, v float)")
-		b.write("a.csv", "k,v\n1,16777217\n")
-		l := b.load("t", "a.csv")
-		refusal := b.outcome(l) + b.json("SELECT JSON v FROM k.t")
-		l.Round = true
-		if got := b.outcome(l) + b.json("SELECT JSON v FROM k.t"); !strings.Contains(refusal, "--round") || got != `{"v": 1.6777216E7}` {
-			t.Error(refusal, got)
+		b.run("CREATE TABLE k.t (k float PRIMARY KEY, v float)")
+		b.write("a.csv", "k,v\n1,16777217\n16777217,1\n")
+		b.counts(b.load("t", "a.csv"), 1, 1)
+		b.shows("SELECT JSON v FROM k.t", `{"v": 1.6777216E7}`)
+		if b.said.Count("numbers are rounded") == 0 {
+			t.Error("there is no warning")
 		}
 	})
 }
@@ -343,6 +341,29 @@ func TestLaterRowWinsInTransactions(t *testing.T) {
 			if got, want := b.json(fmt.Sprint("SELECT JSON * FROM k.full", i)), b.json(fmt.Sprint("SELECT JSON * FROM k.off", i)); got != want {
 				t.Errorf("%s\ninstead of\n%s", got, want)
 			}
+		}
+	})
+}
+
+func TestEscapesOfCopyNeedADecision(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBed(t, 1)
+		b.run("CREATE TABLE k.t (k int PRIMARY KEY, v text, w text)")
+		for rows, doubtful := range map[string]bool{
+			`1,a\\b,c`: true, `1,a\\b,""`: true, `1,a\\b,c\d`: false, `1,a\\b,"c""d"`: false, "1,a\\b,c\n" + `1,a\\b,c`: false,
+		} {
+			b.run("TRUNCATE k.t")
+			b.write("a.csv", "k,v,w\r\n"+rows+"\r\n")
+			l := b.load("t", "a.csv")
+			if got := b.outcome(l); strings.Contains(got, "--keep-backslashes") != doubtful {
+				t.Errorf("%s: %s", rows, got)
+			}
+			if doubtful {
+				b.shows("SELECT JSON v FROM k.t", "")
+				l.Read.KeepBackslashes = true
+				b.counts(l, 1, 0)
+			}
+			b.shows("SELECT JSON v FROM k.t", `{"v": "a\\\\b"}`)
 		}
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,6 +30,8 @@ type Destination struct {
 	// Overwrite replaces the files of an earlier run, whether that was finished or not.
 	Overwrite bool
 
+	// private says that only the user may read the files.
+	private bool
 	// lacksOverwrite says that the command has no flag for Overwrite.
 	lacksOverwrite bool
 	// truncated is when the target of a copy was last truncated, by the client's clock. A run that began earlier is not continued.
@@ -60,6 +63,8 @@ type position struct {
 type segment struct {
 	content     []byte
 	rows, tally int64
+	// kinds counts the lines of a diff.
+	kinds Kinds
 	// size is the size of the rows' values, in bytes.
 	size  int
 	began time.Time
@@ -67,7 +72,9 @@ type segment struct {
 	reached map[int]position
 }
 
-func newSegment() segment { return segment{began: time.Now(), reached: map[int]position{}} }
+func newSegment() segment {
+	return segment{began: time.Now(), kinds: Kinds{}, reached: map[int]position{}}
+}
 
 // unloadState is the progress of an unload. The files before File, and the first Size bytes of that file, hold exactly the rows before
 // Positions.
@@ -76,15 +83,17 @@ type unloadState struct {
 	Positions []position `json:"positions"`
 	Rows      int64      `json:"rows"`
 	Tally     int64      `json:"tally,omitempty"`
+	Kinds     Kinds      `json:"kinds"`
 	File      int        `json:"file"`
 	Size      int64      `json:"size"`
 	// Segments lists the sizes of the segments in the current Parquet file.
 	Segments []int64 `json:"segments,omitempty"`
-	// Scales is rowfile.Layout.Scales. It is nil until the decimals have been measured.
-	Scales []int `json:"scales,omitempty"`
+	measuredScales
 	// HasBareRows and HasTTLs add up the results of bareRows.find.
 	HasBareRows bool `json:"bare_rows,omitempty"`
 	HasTTLs     bool `json:"ttls,omitempty"`
+	// Omissions covers at least the rows before Positions.
+	Omissions omissions `json:"omissions"`
 	// Complete says that the files only remain to be renamed.
 	Complete bool `json:"complete,omitempty"`
 	// Began is the start of the first run, and Saved is the time of this state. The states of version 0.3.0 lack both.
@@ -115,19 +124,20 @@ type output struct {
 	broken error
 }
 
-// openOutput claims the destination, and opens the current file. If the layout has MeasuredScale, the callback "measure" supplies its Scales,
+// openOutput claims the destination, and opens the current file. If the layout has MeasuredScale, the callback "measure" supplies its scales,
 // unless an interrupted run has found them.
-func openOutput(d Destination, layout rowfile.Layout, job string, queries int, measure func() ([]int, error)) (_ *output, err error) {
-	o := &output{Destination: d, layout: layout, state: unloadState{Job: job, Positions: make([]position, queries), Began: time.Now()}}
+func openOutput(d Destination, layout rowfile.Layout, job string, queries int, measure func() (measuredScales, error)) (_ *output, err error) {
+	o := &output{Destination: d, layout: layout, state: unloadState{Job: job, Kinds: Kinds{}, Positions: make([]position, queries), Began: time.Now()}}
 	if d.Stream == nil {
 		err = o.claim()
 	}
 	if err == nil && layout.Scale == MeasuredScale && o.state.Scales == nil {
-		if o.state.Scales, err = measure(); err != nil && d.Stream == nil {
+		if o.state.measuredScales, err = measure(); err != nil && d.Stream == nil {
 			os.Remove(o.progressFile()) // nothing is written yet, so the next run may have other flags
 		}
 	}
-	if o.layout.Scales = o.state.Scales; err == nil && !o.state.Complete {
+	o.layout.Scales, o.layout.Uniform = o.state.Scales, o.state.Uniform
+	if err == nil && !o.state.Complete {
 		if err = o.beginFile(); err != nil && o.state.Rows > 0 {
 			err = fmt.Errorf("%w\n%s", err, d.anew())
 		}
@@ -163,7 +173,7 @@ func (o *output) claim() (err error) {
 		return fmt.Errorf("cannot write %s: %w", o.Path, err)
 	}
 	if !o.Overwrite {
-		var earlier unloadState
+		earlier := unloadState{Kinds: Kinds{}}
 		found, err := readProgress(o.progressFile(), &earlier)
 		if err != nil || found && earlier.Job != o.state.Job {
 			return fmt.Errorf("%w\n%s", cmp.Or(err, fmt.Errorf("%s has an unfinished unload of other rows or with other flags", o.Path)), o.anew())
@@ -200,7 +210,7 @@ func (o *output) parts() (names []string) {
 // beginFile opens the current file at the recorded size.
 func (o *output) beginFile() (err error) {
 	if o.joiner = (parquetfile.Joiner{}); o.Stream == nil {
-		if o.file, err = continueFile(o.fileName(o.state.File)+partialSuffix, o.state.Size); err != nil {
+		if o.file, err = continueFile(o.fileName(o.state.File)+partialSuffix, o.state.Size, fileMode(o.private)); err != nil {
 			return err
 		}
 	}
@@ -258,6 +268,9 @@ func (o *output) add(s segment) error {
 	}
 	o.state.Rows += s.rows
 	o.state.Tally += s.tally
+	for kind, n := range s.kinds {
+		o.state.Kinds[kind] += n
+	}
 	for query, p := range s.reached {
 		o.state.Positions[query] = p
 	}
@@ -276,6 +289,25 @@ func (o *output) noteBareRows(bare, expiring bool) bool {
 	return s.HasBareRows && s.HasTTLs
 }
 
+// noteExpiring records that a column has TTLs which the files lack.
+func (o *output) noteExpiring(column string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if list := &o.state.Omissions.Expiring; !slices.Contains(*list, column) {
+		*list = append(*list, column)
+	}
+}
+
+// writeOmissions puts the omissions beside a file of text, or removes those of an earlier unload.
+func (o *output) writeOmissions(path string) error {
+	text := o.state.Omissions.text()
+	if text != "" && o.layout.Name != rowfile.Parquet {
+		return vfs.ReplaceFile(vfs.OS{}, vfs.Slashed(omissionsFile(path)), []byte(text+"\n"))
+	}
+	_ = os.Remove(omissionsFile(path)) // most files have none
+	return nil
+}
+
 // save records the progress, after the rows that it covers are on the disk.
 func (o *output) save() error {
 	if o.broken == nil && o.file != nil {
@@ -290,7 +322,7 @@ func (o *output) save() error {
 func (o *output) endFile() (err error) {
 	if o.layout.Name == rowfile.Parquet {
 		var footer []byte
-		if footer, err = o.joiner.Footer(); err == nil {
+		if footer, err = o.joiner.Footer(o.state.Omissions.text()); err == nil {
 			err = o.write(footer)
 		}
 	}
@@ -313,6 +345,9 @@ func (o *output) finish() error {
 	err, own := o.save(), map[string]bool{}
 	for i := 0; i <= o.state.File && err == nil; i++ {
 		name := o.fileName(i)
+		if err := o.writeOmissions(name); err != nil {
+			return err
+		}
 		if own[name], err = true, os.Rename(name+partialSuffix, name); errors.Is(err, fs.ErrNotExist) {
 			_, err = os.Stat(name) // an interrupted run has renamed it
 		}
@@ -320,6 +355,7 @@ func (o *output) finish() error {
 	for _, name := range o.parts() {
 		if err == nil && !own[name] {
 			err = os.Remove(name)
+			_ = os.Remove(omissionsFile(name)) // most files have none
 		}
 	}
 	if err = cmp.Or(err, vfs.OS{}.SyncDir(vfs.Slashed(filepath.Dir(o.progressFile())))); err != nil {

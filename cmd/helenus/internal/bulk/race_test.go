@@ -303,7 +303,7 @@ func (r *race) copy() {
 			r.T.Fatalf("the copy of row %d is %+v: %+v", id, got[id], x)
 		}
 	}
-	if found, err := (&Diff{Pair: c.Pair, Destination: Destination{Path: r.path("diff")}}).Run(harness.Context(r.T)); err != nil || found != (Differences{}) {
+	if found, err := (&Diff{Pair: c.Pair, Destination: Destination{Path: r.path("diff")}}).Run(harness.Context(r.T)); err != nil || found.Listed+found.Unlisted > 0 {
 		r.T.Fatal(found, err, r.read("diff"))
 	}
 }
@@ -372,7 +372,7 @@ func TestRevertAfterApplicationDeletesAgain(t *testing.T) {
 		b := newFilledBed(t, 1)
 		b.counts(b.edit("t", "f", "", "p < 2"), 2, 0)
 		b.run("DELETE FROM k.t WHERE p = 0", "DELETE FROM k.t WHERE p = 1 IF EXISTS")
-		b.counts(b.revert("t", "f"), 2, 0)
+		b.counts(b.revert("t", "f"), 1, 1)
 		b.shows("SELECT JSON p FROM k.t WHERE p IN (0, 1)", `{"p": 1}`)
 	})
 }

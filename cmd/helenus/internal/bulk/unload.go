@@ -62,6 +62,8 @@ type scan struct {
 	newJob func(j *unloadJob, number int) scanJob
 	// tally is the sum of the numbers that the jobs have passed to emit, also in interrupted runs. Run sets it.
 	tally int64
+	// kinds is the like sum of segment.kinds.
+	kinds Kinds
 }
 
 type scanJob interface {
@@ -85,12 +87,17 @@ type unloading struct {
 	*Unload
 	layout  rowfile.Layout
 	queries []string
-	// decimalQueries read at least the columns that have decimals. partitionKey names the table's columns, and is nil for a query.
-	decimalQueries, partitionKey []string
+	// decimalQueries read at least the columns that have decimals.
+	decimalQueries []string
 	// bareRows is nil unless the unload must tell each TTL.
 	bareRows *bareRows
-	out      *output
-	limit    *throttle.Limiter
+	// ttlColumns lists the columns whose TTLs the queries select after the columns of the file, and ttlSpecs describes those TTLs.
+	ttlColumns []string
+	ttlSpecs   []wire.ColumnSpec
+	// masked lists the columns of the file whose values the server masks.
+	masked []string
+	out    *output
+	limit  *throttle.Limiter
 	// taken counts the queries that the jobs have begun, and finished those whose rows they have read.
 	taken, finished atomic.Int64
 	warnOfEmpty     sync.Once
@@ -98,6 +105,8 @@ type unloading struct {
 
 // undecidedError ends a run that the same command does not simply continue. For example, the user must choose a flag.
 type undecidedError struct{ error }
+
+func (e undecidedError) Unwrap() error { return e.error }
 
 // Run unloads, and returns the number of rows in the files. After an error, an equal Unload continues, unless it writes to a stream.
 func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
@@ -108,12 +117,13 @@ func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 	}
 	r.limit = throttle.Average(int64(u.Rate), time.Now())
 	pager := tableio.NewPager(u.Memory, u.Jobs, min(pageRows, cmp.Or(u.Rate, pageRows)))
-	r.out, err = openOutput(u.Destination, r.layout, job, len(r.queries), func() ([]int, error) { return r.measureScales(ctx, pager) })
+	u.private = u.scan != nil
+	r.out, err = openOutput(u.Destination, r.layout, job, len(r.queries), func() (measuredScales, error) { return r.measureScales(ctx, pager) })
 	if err != nil {
 		return 0, err
 	}
 	defer r.out.close()
-	r.layout = r.out.layout
+	r.layout, r.out.state.Omissions.Masked = r.out.layout, r.masked
 	r.announce()
 	starts := slices.Clone(r.out.state.Positions)
 	jobs, running := errgroup.WithContext(ctx)
@@ -131,11 +141,12 @@ func (u *Unload) Run(ctx context.Context) (rows int64, err error) {
 	}
 	if err = jobs.Wait(); err == nil {
 		err = r.out.finish()
+		r.warnOfOmissions()
 	} else if u.Stream == nil && r.out.save() == nil && !errors.As(err, new(undecidedError)) {
 		err = fmt.Errorf("%w\nThe %s is not complete. The same command continues it", cmp.Or(context.Cause(ctx), err), u.noun())
 	}
 	if u.scan != nil {
-		u.scan.tally = r.out.state.Tally
+		u.scan.tally, u.scan.kinds = r.out.state.Tally, r.out.state.Kinds
 	}
 	return r.out.state.Rows, err
 }
@@ -180,6 +191,9 @@ func (r *unloading) plan(ctx context.Context) (string, error) {
 		r.queries, r.decimalQueries = []string{r.Query}, []string{r.Query}
 		r.layout.Columns, err = r.resultColumns(ctx, r.Query)
 	}
+	if err == nil {
+		err = r.findMasks(ctx, session)
+	}
 	if r.Scale == MeasuredScale && (r.Format.Name != rowfile.Parquet || len(r.decimalColumns()) == 0) {
 		r.layout.Scale = DecimalStrings // it has no effect
 	}
@@ -187,8 +201,12 @@ func (r *unloading) plan(ctx context.Context) (string, error) {
 		if slices.ContainsFunc(r.layout.Columns[:i], func(other wire.ColumnSpec) bool { return other.Name == c.Name }) {
 			err = fmt.Errorf("two columns have the name %s", c.Name)
 		}
+		holdsScales := func(other wire.ColumnSpec) bool { return other.Name == parquetfile.ScalesName(c.Name) }
+		if r.layout.Scale != DecimalStrings && parquetfile.HasDecimals(c.Type) && slices.ContainsFunc(r.layout.Columns, holdsScales) {
+			err = fmt.Errorf("the file needs the name %s for a column of its own: give --decimal-strings", parquetfile.ScalesName(c.Name))
+		}
 	}
-	return fingerprint(session.Server.Cluster, session.Target.Client.Version, id, r.queries, r.layout), err
+	return fingerprint(session.Server.Cluster, session.Target.Client.Version, id, r.queries, r.layout, r.masked), err
 }
 
 // planTable sets the queries and their columns for an unload of a table.
@@ -201,16 +219,15 @@ func (r *unloading) planTable(ctx context.Context, session *remote.Session) erro
 	if err != nil {
 		return err
 	}
-	r.queries = r.rangeQueries(session, columns, selection)
-	if r.layout.Columns, err = r.resultColumns(ctx, r.queries[0]); err != nil {
+	if r.layout.Columns, err = r.resultColumns(ctx, r.rangeQueries(session, columns, selection)[0]); err != nil {
 		return err
 	}
-	r.decimalQueries = r.rangeQueries(session, columns, tableio.Quoted(r.decimalColumns()...))
-	for _, c := range columns {
-		if c.Kind == remote.PartitionKey {
-			r.partitionKey = append(r.partitionKey, c.Name)
-		}
+	ttls, err := r.planTTLs(ctx, columns)
+	if err != nil {
+		return err
 	}
+	r.queries = r.rangeQueries(session, columns, selection+ttls)
+	r.decimalQueries = r.rangeQueries(session, columns, tableio.Quoted(r.decimalColumns()...))
 	if r.WriteTimes && !r.PartialTimes {
 		r.bareRows, err = newBareRows(columns, r.layout.Columns)
 	}
@@ -282,7 +299,10 @@ func (j *unloadJob) run(ctx context.Context, starts []position, readRange func(c
 }
 
 func (j *unloadJob) unloadRange(ctx context.Context, query int, state []byte) error {
-	return j.eachPage(ctx, query, state, j.layout.Columns, func(rows [][][]byte) ([][][]byte, int, error) { return rows, 0, j.check(rows) })
+	return j.eachPage(ctx, query, state, slices.Concat(j.layout.Columns, j.ttlSpecs), func(rows [][][]byte) ([][][]byte, int, error) {
+		j.takeTTLs(rows)
+		return rows, 0, j.check(rows)
+	})
 }
 
 // eachPage reads a query from a paging state on. The callback turns each page into the rows for the file, and a number for the tally.

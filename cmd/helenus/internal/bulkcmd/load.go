@@ -35,11 +35,13 @@ func LoadCommand() *cobra.Command {
 	f.BoolVar(&dryRun, "dry-run", false, "with --create, only print the proposed table")
 	f.BoolVar(&l.DeleteNulls, "delete-nulls", false, "let a null delete the stored value, which makes a tombstone")
 	f.BoolVar(&l.RoundKeys, "round-keys", false, "let a key lose the digits that its type cannot store, although rows may then overwrite each other")
-	f.BoolVar(&l.Round, "round", false, "let any whole number or key lose the digits that its type cannot store")
+	f.BoolVar(&l.WithoutTTLs, "without-ttls", false, "load a file although its unload has left out TTLs")
+	f.BoolVar(&l.WithMasks, "with-masks", false, "load a file although its unload has seen masks in place of values")
 	f.StringSliceVar(&l.Read.Columns, "columns", nil, "names of the fields of CSV without a header")
 	f.StringSliceVar(&l.Read.Skip, "skip-columns", nil, "columns of the files to leave out")
 	f.IntVar(&l.Read.SkipLines, "skip-lines", 0, "lines to leave out at the top of each file")
 	f.StringVar(&l.Read.Encoding, "encoding", "", "code page of the text, such as cp1252 (default: Unicode)")
+	f.BoolVar(&l.Read.KeepBackslashes, "keep-backslashes", false, "store the backslashes of CSV as they stand, although they look like the escapes of COPY TO")
 	f.StringVar(&l.Style.DecimalSep, "decimal-separator", "", "what precedes the fraction of a number (default: a point)")
 	f.StringVar(&l.Style.ThousandsSep, "thousands-separator", "", "what groups the digits of a number")
 	f.StringVar(&l.Style.TimeFormat, "time-format", "", "format of times besides ISO 8601, such as %d/%m/%Y, or their unit: s, ms, us or ns")
@@ -73,7 +75,6 @@ func LoadCommand() *cobra.Command {
 func completeLoad(cmd *cobra.Command, l *bulk.Load, args []string) error {
 	limit, err := parseSize(cmd, "max-row-size", 1<<30)
 	l.Paths, l.Stdin, l.Read.Limit = args[1:], cmd.InOrStdin(), int(limit)
-	l.RoundKeys = l.RoundKeys || l.Round
 	_, badZone := valuetext.ParseZones(l.Style.Zones)
 	switch _, known := csvtext.Encoding(cmp.Or(l.Read.Encoding, "utf8")); {
 	case err != nil:

@@ -19,7 +19,6 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/parquetfile"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/internal/textfile"
 )
 
 // ReadOptions say how files are read.
@@ -34,6 +33,8 @@ type ReadOptions struct {
 	Skip []string
 	// Limit is the largest size of a row, in bytes.
 	Limit int
+	// KeepBackslashes says that no backslash in CSV is an escape of COPY TO.
+	KeepBackslashes bool `json:",omitempty"`
 }
 
 // Skips reports whether a column of a file is not loaded.
@@ -73,6 +74,8 @@ type Source struct {
 	// Names lists the file's columns. It is nil for JSON, where each row has its own. Types is nil unless the file declares types.
 	Names []string
 	Types []*types.Type
+	// Omissions is as in parquetfile.Reader. It is "" for the other formats.
+	Omissions string
 	// Next returns the next row, or io.EOF.
 	Next func() (Record, error)
 	// Position is the number of the file's bytes that have been read.
@@ -212,7 +215,7 @@ func (s *Source) openParquet(file *os.File, content io.Reader) error {
 		return err
 	}
 	number := 0
-	s.Names, s.Types = r.Names, r.Types
+	s.Names, s.Types, s.Omissions = r.Names, r.Types, r.Omissions
 	s.Next = func() (rec Record, err error) {
 		number++
 		rec = Record{Line: number, Names: r.Names, Values: s.values(len(r.Names))}
@@ -238,16 +241,14 @@ func (s *Source) finish(rec Record) Record {
 		s.spare = nil
 	}
 	if !utf8.ValidString(rec.Raw) {
-		rec.Problem = errors.New("the row is not UTF-8: name the file's encoding, as in --encoding cp1252")
+		rec.Problem = errors.New("the row is damaged, or is not UTF-8: name the file's encoding, as in --encoding cp1252")
 	}
 	return rec
 }
 
 func (s *Source) openText(content io.Reader) error {
-	if e, _ := csvtext.Encoding(s.options.Encoding); e != nil {
-		content = e.NewDecoder().Reader(content)
-	}
-	text := bufio.NewReaderSize(textfile.NewReader(content), readAhead)
+	e, _ := csvtext.Encoding(s.options.Encoding)
+	text := bufio.NewReaderSize(csvtext.Decode(content, e), readAhead)
 	head, err := text.Peek(512)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
