@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -94,4 +95,20 @@ func TestImportOfSnapshot(t *testing.T) {
 	fails(t, "lacks app.t", args("--snapshot other --roles")...)
 	mustMatch(t, succeed(t, args("--snapshot app")...), "app.t: 1 sstables")
 	succeed(t, args("--snapshot other --roles --partial")...)
+}
+
+// TestMigrateRefusesOutdatedFolder makes one of four recorded nodes look as if it had run for eleven days longer than the others.
+func TestMigrateRefusesOutdatedFolder(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	const recorded, day = 1798352695343198, 24 * 3600 * 1e6 // in microseconds
+	ring, o := t.TempDir(), operate(t, t.TempDir())
+	unpack(t, "../../integration/ring/testdata/cassandra-four-nodes.tar.gz", ring)
+	o.query("CREATE TABLE ks.t (k int PRIMARY KEY)")
+	o.query(fmt.Sprint("INSERT INTO ks.t (k) VALUES (1) USING TIMESTAMP ", int64(recorded+11*day)))
+	o.tool("flush")
+	must(t, os.CopyFS(ring+"/1/system/size_estimates-618f817b005f3678b8a453f3930b8e86", os.DirFS(filepath.Dir(o.files("*-Data.db")[0]))))
+	migrate := []string{"migrate", "--host", "127.0.0.1:" + o.port, "--keyspace", "shop", ring + "/1", ring + "/2", ring + "/3", ring + "/4"}
+	fails(t, "deleted rows could come back", migrate...)
+	fails(t, "materialized_views_enabled", append(migrate, "--force")...) // the next check
 }
