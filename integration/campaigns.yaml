@@ -105,11 +105,11 @@ campaigns:
     tests: [storage/sstable TestRandomTablesByColumn]
 
   - name: crowded-model
-    shows: The storage model and the power cuts also hold on a crowded disk, where tables are cut into stripes and compactions run out of room.
+    shows: The storage model holds through power cuts and failed syncs on a crowded disk, where tables are cut into stripes and compactions run out of room.
     takes: 10 minutes
     schedule: nightly
     seeds: 100
-    tests: [storage TestModelOnCrowdedDisk TestPowerCutsOnCrowdedDisk]
+    tests: [storage TestModelOnCrowdedDisk TestPowerCutsOnCrowdedDisk TestFailedSyncsOnCrowdedDisk]
 
   - name: views
     shows: Views of each shape equal their table through TTLs, ties, deletions, purges, crowded disks, kills, power cuts and restores.

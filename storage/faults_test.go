@@ -264,9 +264,8 @@ func (w *faulted) reopen(what string, fs vfs.FS) *Engine {
 }
 
 // runFault runs the script of one seed with a fault and returns the number of operations of each kind.
-func runFault(t *testing.T, seed uint64, f *fault, steps int) map[vfs.Op]int {
+func runFault(t *testing.T, seed uint64, v variant, f *fault, steps int) map[vfs.Op]int {
 	f.counts = map[vfs.Op]int{}
-	v := variant{name: "faults", jitter: 15, grace: 60, keys: 6}
 	base := emptyWorld(t, seed, v)
 	base.cuts = &cuts{}
 	base.wrap = func(m *vfs.Mem) vfs.FS { return &vfs.Faulty{FS: m, Hook: f.hook} }
@@ -315,13 +314,17 @@ func runFault(t *testing.T, seed uint64, f *fault, steps int) map[vfs.Op]int {
 	case <-time.After(harness.Patience):
 		t.Fatalf("%v: close hangs", f)
 	}
-	for what, fs := range map[string]*vfs.Mem{"after a power cut": crashed, "after a stop": base.fs} {
+	check := func(what string, fs *vfs.Mem) {
 		e := w.reopen(what, fs)
 		w.fits(what, e)
 		if err := e.Close(); err != nil {
 			t.Fatalf("%v: %s: close: %v", f, what, err)
 		}
 	}
+	check("after a power cut", crashed)
+	check("after a stop", base.fs)
+	// The restart must not have relied on what a failed sync has dropped.
+	check("after a restart and a power cut", base.fs.CrashClone(w.r))
 	return counts
 }
 
@@ -333,7 +336,8 @@ func TestFaults(t *testing.T) {
 	per := harness.Count(t, "HELENUS_FAULTS", 2)
 	for seed := range harness.Seeds(t, 1) {
 		const steps = 30
-		all := runFault(t, seed, &fault{}, steps)
+		v := variant{name: "faults", jitter: 15, grace: 60, keys: 6}
+		all := runFault(t, seed, v, &fault{}, steps)
 		r := rand.New(rand.NewPCG(seed, 3))
 		n := 0
 		for _, op := range []vfs.Op{
@@ -343,12 +347,12 @@ func TestFaults(t *testing.T) {
 			for _, forth := range []bool{false, true} {
 				nths := r.Perm(all[op])
 				for _, nth := range nths[:min(per, len(nths))] {
-					err := errors.New("input/output error")
+					err := vfs.ErrWriteback
 					if op == vfs.OpWrite && r.IntN(2) == 0 {
 						err = syscall.ENOSPC
 					}
 					f := &fault{op: op, nth: nth + 1, forth: forth, err: err}
-					runFault(t, seed, f, steps)
+					runFault(t, seed, v, f, steps)
 					if t.Failed() {
 						return
 					}

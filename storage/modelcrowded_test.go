@@ -5,6 +5,7 @@ import (
 	"iter"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/compaction"
@@ -13,6 +14,7 @@ import (
 
 // crowdedVariants yields variants with random options, whose disk keeps changing between three states. When it is full, stripes are cut and
 // merged. When it has little room, compactions are reduced, tried and stopped. When it is roomy, the strategies merge the stripes again.
+// Half of the variants have an undo window.
 func crowdedVariants(seed uint64) iter.Seq2[uint64, variant] {
 	_, volume, _ := vfs.NewMem().Space("")
 	full := compaction.Space{Total: 4 * volume, Refusing: true} // a node with four volumes has smaller stripes
@@ -26,6 +28,9 @@ func crowdedVariants(seed uint64) iter.Seq2[uint64, variant] {
 					options(o)
 				}
 				o.SegmentSize, o.Compaction.Paused = 64<<10, false
+				if own%2 == 0 {
+					o.Undo.Window = time.Hour
+				}
 				o.scaled = scaledDisk{leastStripe: 64, space: func() (compaction.Space, error) { return states[asked.Add(1)/50%int64(len(states))], nil }}
 			}
 			if !yield(own, v) {
@@ -61,4 +66,18 @@ func TestPowerCutsOnCrowdedDisk(t *testing.T) {
 		}
 	}
 	t.Logf("%d power cuts, 0 violations", cuts)
+}
+
+// TestFailedSyncsOnCrowdedDisk is TestFaults for syncs on a crowded disk.
+func TestFailedSyncsOnCrowdedDisk(t *testing.T) {
+	harness.Tier2(t)
+	const steps = 40
+	for seed := range harness.Seeds(t, 1) {
+		for own, v := range crowdedVariants(seed) {
+			syncs, r := runFault(t, own, v, &fault{}, steps)[vfs.OpSync], harness.Rand(own)
+			for _, forth := range []bool{false, false, true} {
+				runFault(t, own, v, &fault{op: vfs.OpSync, nth: 1 + r.IntN(syncs), forth: forth, err: vfs.ErrWriteback}, steps)
+			}
+		}
+	}
 }
