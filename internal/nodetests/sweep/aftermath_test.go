@@ -88,6 +88,7 @@ func playArrival(t *testing.T, seed uint64, x *arrival, f fault, steps int) *aft
 	}
 	// With periodic syncs, a power cut may rightly lose a hint that was delivered.
 	a.periodic = !x.hinted && a.chance(2)
+	a.drawWindow(seed)
 	a.note("seed %d: %s, periodic syncs: %t", seed, x.counter(f), a.periodic)
 	t.Cleanup(func() {
 		for _, m := range a.members {
@@ -121,6 +122,7 @@ func (a *aftermath) newMember() *machine {
 	if a.periodic {
 		cfg.CommitlogSync = "periodic"
 	}
+	a.setWindow(cfg)
 	m := &machine{node: &node{rig: a.rig, cfg: cfg, disk: vfs.NewMem(), cutsClients: true}, name: fmt.Sprint("n", len(a.nodes)+1)}
 	a.members, a.nodes = append(a.members, m), append(a.nodes, m.node)
 	return m

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"math/rand/v2"
@@ -22,9 +23,11 @@ const (
 	byKill     fault = "a kill"
 	byPowerCut fault = "a power cut"
 	byFullDisk fault = "a full disk"
+	// byFailedSync fails one sync as Linux does. The node is killed when the operation has ended, and loses its power at its next restart.
+	byFailedSync fault = "a failed sync"
 )
 
-var faults = []fault{byKill, byPowerCut, byFullDisk}
+var faults = []fault{byKill, byPowerCut, byFullDisk, byFailedSync}
 
 var (
 	// growingOps need room on the disk.
@@ -56,6 +59,9 @@ type fuse struct {
 func (f *fuse) isStep(op vfs.Op, name string) bool {
 	ours := strings.HasPrefix(name, dataDir+"/ks/") || strings.HasPrefix(name, importDir) || strings.HasSuffix(name, manifest.Name) ||
 		f.logged && isCommitLog(name)
+	if f.fault == byFailedSync {
+		return ours && op == vfs.OpSync
+	}
 	return ours && (slices.Contains(growingOps, op) || f.fault != byFullDisk && slices.Contains(changingOps, op))
 }
 
@@ -69,6 +75,9 @@ func (f *fuse) hookOf(m *machine) hook {
 		if isStep {
 			if f.taken++; f.taken == f.at {
 				f.strike(m, disk)
+				if f.fault == byFailedSync {
+					return vfs.ErrWriteback
+				}
 			}
 		}
 		if m == f.victim && time.Now().Before(f.freed) && slices.Contains(growingOps, op) {
@@ -86,6 +95,9 @@ func (f *fuse) strike(m *machine, disk *vfs.Mem) {
 		f.freed = time.Now().Add(lasts)
 		disk.SetCapacity(1)
 		time.AfterFunc(lasts, func() { disk.SetCapacity(0) })
+		return
+	}
+	if f.fault == byFailedSync {
 		return
 	}
 	m.process.Load().Silence()
@@ -134,7 +146,7 @@ func (a *aftermath) interrupt(receivers []*machine, operation func(context.Conte
 	a.victim, a.struck = m, refused || a.fault != byFullDisk
 	if a.fault != byFullDisk {
 		m.halt()
-		m.disk = f.remains
+		m.disk = cmp.Or(f.remains, m.disk)
 		time.Sleep(oneOf(a.rand, time.Second/10, 3*time.Second))
 	} else if exit := m.exit(); exit != nil || a.chance(2) {
 		a.note("kill %s, unless it has ended: %v", m.name, exit)
@@ -147,7 +159,7 @@ func (a *aftermath) interrupt(receivers []*machine, operation func(context.Conte
 // leaveUnsyncedCounts waits until all writes are synced. If the other replicas can make up for a power cut, it then adds increments.
 // With the default of commitlog_sync, the acknowledged writes are synced already.
 func (a *aftermath) leaveUnsyncedCounts() {
-	if a.fault == byPowerCut && a.periodic {
+	if (a.fault == byPowerCut || a.fault == byFailedSync) && a.periodic {
 		time.Sleep(a.members[0].cfg.CommitlogSyncPeriod + time.Second)
 	}
 	if !a.arrival.fragile && min(a.copies, len(a.running())) > 1 {

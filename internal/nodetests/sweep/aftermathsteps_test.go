@@ -139,7 +139,12 @@ func (a *aftermath) takeDown(m *machine) {
 
 // restart restarts the victim. It does not read the counters afterwards, because the read would repair them.
 func (a *aftermath) restart() {
-	a.takeDown(a.victim)
+	if a.fault == byFailedSync && !a.periodic {
+		a.note("cut the power of %s", a.victim.name)
+		a.victim.cutPower(a.rand)
+	} else {
+		a.takeDown(a.victim)
+	}
 	a.settle()
 	a.checkRows()
 }

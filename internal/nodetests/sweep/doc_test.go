@@ -7,7 +7,7 @@
 //
 // TestPairs overlaps each two operations, TestSchemaHistories lets a node skip changes of the schema, and TestVerbsInStates
 // calls each verb in each state of a node. make sweep runs the whole of each sweep, and not a sample.
-// HELENUS_ENCRYPTED=1 gives all nodes a key.
+// HELENUS_ENCRYPTED=1 gives all nodes a key. Half of the cases and seeds have an undo window, and HELENUS_SEED chooses which.
 //
 // TestHurriedOperator changes the ring and the replication at random, and checks that no row is lost. make hurried runs 300 seeds.
 //

@@ -118,6 +118,7 @@ type history struct {
 
 func newHistory(t *testing.T) history {
 	r := newRig(t, 2)
+	r.drawWindow(t.Name())
 	for _, n := range r.nodes {
 		n.cfg.Functions.Enabled, n.cfg.Internode.AutoRepair, n.cfg.Archiving.Archive = true, false, nil
 	}

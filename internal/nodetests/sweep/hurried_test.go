@@ -110,6 +110,7 @@ type operator struct {
 func newOperator(t *testing.T, seed uint64, counts tally) *operator {
 	o := &operator{rig: newRig(t, 0), rand: harness.Rand(seed), counts: counts}
 	o.template = template{tokens: oneOf(o.rand, 1, 2, 4), stableNames: o.chance(2), hints: o.chance(2), autoRepair: !o.chance(3)}
+	o.drawWindow(seed)
 	o.note("seed %d, %+v", seed, o.template)
 	t.Cleanup(func() {
 		for _, m := range o.machines {

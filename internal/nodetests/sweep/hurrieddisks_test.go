@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -89,8 +90,12 @@ func isTableData(name string) bool {
 	return strings.HasSuffix(name, "-Data.db") && strings.HasPrefix(path.Base(path.Dir(name)), "t-")
 }
 
-func isCommitLog(name string) bool { return strings.HasPrefix(path.Base(name), "commitlog-") }
-func isHints(name string) bool     { return strings.Contains(name, "/hints/") }
+// isCommitLog is false for the segments that the undo window keeps.
+func isCommitLog(name string) bool {
+	return strings.HasPrefix(path.Base(name), "commitlog-") && path.Base(path.Dir(name)) != folder.UndoDir
+}
+
+func isHints(name string) bool { return strings.Contains(name, "/hints/") }
 
 // sightingsBelow searches the wanted files in a folder and its subfolders.
 func sightingsBelow(disk *vfs.Mem, dir string, wanted func(name string) bool) (found []sighting) {

@@ -77,6 +77,7 @@ func (o *operator) newMachine(dc, address string) *machine {
 	cfg := config.Default()
 	cfg.DC, cfg.ListenAddress, cfg.NumTokens, cfg.Console, cfg.CommitlogSegmentBytes = dc, address, o.template.tokens, false, 1<<20
 	cfg.Tuning[tuning.HintedHandoff], cfg.Internode.AutoRepair = tuning.Bit(o.template.hints), o.template.autoRepair
+	o.setWindow(cfg)
 	m := &machine{node: &node{rig: o.rig, cfg: cfg, disk: vfs.NewMem(), awaitsCallers: true}, name: fmt.Sprint("n", len(o.machines)+1)}
 	if o.template.stableNames {
 		cfg.StableName = m.name

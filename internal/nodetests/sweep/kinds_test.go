@@ -26,6 +26,8 @@ type kind struct {
 	spared string
 }
 
+const onlyForUndo = "only a copy of an earlier time depends on it; TestUndoModel in storage damages it"
+
 // kinds lists every kind of file that a node writes through its vfs.FS. The first pattern that matches counts.
 var kinds = withSmallFiles([]kind{
 	{name: "format", pattern: smallfile.Format.Name},
@@ -37,8 +39,9 @@ var kinds = withSmallFiles([]kind{
 	{name: "heartbeat", pattern: "node.heartbeat", ring: true, scene: loss},
 	{name: "repairs-paused", pattern: "repairs-paused", ring: true},
 	{name: "hints", pattern: "hints/*", ring: true},
-	{name: "undo-marks", pattern: "marks-*.journal", beyond: "only a copy of an earlier time depends on it; TestUndoModel in storage damages it"},
-	{name: "undo-files", pattern: "undo/*", beyond: "only a copy of an earlier time depends on it; TestUndoModel in storage damages it"},
+	{name: "undo-marks", pattern: "marks-*.journal", beyond: onlyForUndo},
+	{name: "undo-log", pattern: "undo/commitlog-*.log", beyond: onlyForUndo},
+	{name: "undo-sstable", pattern: "undo/n?-*", beyond: onlyForUndo},
 	{name: "commitlog", pattern: "commitlog-*.log"},
 	{name: "archived", pattern: "archived.journal"},
 	{name: "manifest", pattern: "manifest.journal"},

@@ -228,6 +228,9 @@ func (p *play) overlap(long, second *operation, at pause, quiet time.Duration) (
 		}
 	}
 	p.first.setHook(func(op vfs.Op, name string) error {
+		if op == vfs.OpSpace { // the undo window keeps measuring the disk
+			return nil
+		}
 		what := describe(op, name)
 		if activity.Add(1); at.stopsSecond(what) && isClosed(reached) && !isClosed(goOn) {
 			secondStopped.Store(true)
@@ -290,6 +293,9 @@ func (p *play) judge(a, b *attempt) {
 	}
 	ends := outcomes(p.stage.rows, a, b)
 	left := sliceutil.Map(p.nodes, func(n *node) *vfs.Mem { return n.disk.KillClone() })
+	if p.failedSync {
+		left[0] = left[0].CrashClone(harness.Rand(1))
+	}
 	if !a.drains && !b.drains {
 		ends = []content{p.expect("afterwards", ends)}
 		p.goOn(ends[0])

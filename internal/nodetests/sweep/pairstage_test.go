@@ -135,6 +135,8 @@ type play struct {
 	store *memoryStore
 	// changes counts the changes of the other keyspace.
 	changes atomic.Int64
+	// failedSync says that the first node has restarted after a failed sync. The case then ends with a power cut instead of a kill.
+	failedSync bool
 }
 
 func (s *stage) newPlay(t *testing.T, nodes int) *play {
@@ -147,13 +149,19 @@ func (s *stage) newPlay(t *testing.T, nodes int) *play {
 	return p
 }
 
-// open starts nodes on copies of the stage's files, and prepares some operations.
+// open starts nodes on copies of the stage's files, and prepares some operations. In half of the cases, a sync fails first.
 func (s *stage) open(t *testing.T, pairOperations ...*operation) *play {
 	p := s.newPlay(t, len(s.disks))
 	for i, n := range p.nodes {
 		n.disk = s.disks[i].KillClone()
 	}
+	p.drawWindow(t.Name())
 	p.start()
+	p.failedSync = inHalf(t.Name(), "sync")
+	if p.failedSync {
+		p.first.failSync(func() { _, _ = p.first.query(cql.All, "INSERT INTO ks.u (k, v) VALUES (1, 1)") }) // the table has that row already
+		p.start()
+	}
 	for _, o := range sliceutil.Filter(pairOperations, func(o *operation) bool { return o.prepare != nil }) {
 		p.must(p.actor("prepare").do(&operation{run: o.prepare}))
 	}

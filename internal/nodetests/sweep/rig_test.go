@@ -46,6 +46,8 @@ type rig struct {
 	// firstSchema is the first node's metadata log from before the keyspace was created.
 	firstSchema []byte
 	hosts       *site.Hosts
+	// window is the nodes' undo_window, or empty if the test leaves that setting alone.
+	window string
 }
 
 // hook is asked before each operation on a node's files, and fails it by an error. It may block.
@@ -120,6 +122,7 @@ func (r *rig) clone(t *testing.T) *rig {
 	c := newRig(t, len(r.nodes))
 	c.model = r.model.clone()
 	c.set(r.scene)
+	c.drawWindow(t.Name())
 	c.firstSchema, c.nodes[0].cfg.Archiving = r.firstSchema, r.nodes[0].cfg.Archiving
 	for i, n := range r.nodes {
 		c.nodes[i].disk, c.nodes[i].cfg.Keys = n.disk.KillClone(), n.cfg.Keys

@@ -41,13 +41,16 @@ func eachScene(t *testing.T, test func(t *testing.T, r *rig)) {
 		if nodes > 1 {
 			harness.Tier3(t)
 		}
-		test(t, newRig(t, nodes))
+		r := newRig(t, nodes)
+		r.drawWindow(t.Name())
+		test(t, r)
 	})
 	for s, nodes := range map[scene]int{folders: 1, restore: 1, archive: 1, oldSchema: 1, loss: 3, rekey: 1, feeds: 1} {
 		t.Run(string(s), func(t *testing.T) {
 			t.Parallel()
 			r := newRig(t, nodes)
 			r.set(s)
+			r.drawWindow(t.Name())
 			test(t, r)
 		})
 	}
@@ -140,7 +143,7 @@ func (r *rig) restoreSegments() error {
 			records = content[sector:]
 		}
 		if len(bytes.Trim(records, "\x00")) > 0 { // else it is only prepared
-			r.must(errors.Join(os.WriteFile(archived, nil, 0o600), vfs.WriteFile(n.disk, archived, content)))
+			r.must(errors.Join(os.WriteFile(archived, nil, 0o600), vfs.WriteFile(n.disk, archived, content), n.disk.SyncDir(dir)))
 		}
 	}
 	n.cfg.Archiving.RestoreDirs, n.cfg.Archiving.Until = []string{dir}, math.MaxInt64

@@ -128,6 +128,7 @@ func TestVerbsInStates(t *testing.T) {
 // newSmallRing starts two of three nodes, with one token each, and fills the table ks.t.
 func newSmallRing(t *testing.T, copies int) *rig {
 	r := newRig(t, 3)
+	r.drawWindow(t.Name())
 	for i, n := range r.nodes {
 		n.cfg.NumTokens, n.cfg.Internode.AutoRepair, n.cfg.Archiving.Archive = 1, false, nil
 		n.cfg.InitialToken = []string{[]string{"-3000000000000000000", "3000000000000000000", "9000000000000000000"}[i]}

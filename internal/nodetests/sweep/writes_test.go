@@ -30,9 +30,9 @@ type trouble struct {
 }
 
 var troubles = []trouble{
-	{"error", syscall.EIO, 0},
+	{"error", vfs.ErrWriteback, 0},
 	{"full", syscall.ENOSPC, 400 * time.Millisecond},
-	{"errors", syscall.EIO, 400 * time.Millisecond},
+	{"errors", vfs.ErrWriteback, 400 * time.Millisecond},
 	{"stall", nil, 2500 * time.Millisecond}, // longer than a write's time-out
 }
 
@@ -102,12 +102,16 @@ func (r *rig) countOperations() map[spot]int {
 }
 
 // failuresOf returns the cases of a kind: the first, the second and a later operation of each spot, with the troubles in
-// turn. The sample has two cases, and no stall.
+// turn. The sample has two cases and a failed sync, and no stall.
 func failuresOf(kind string, counts map[spot]int) (list []failure) {
 	spots := slices.DeleteFunc(slices.Collect(maps.Keys(counts)), func(s spot) bool { return s.kind != kind })
 	slices.SortFunc(spots, func(a, b spot) int { return cmp.Or(cmp.Compare(a.step, b.step), cmp.Compare(a.op, b.op)) })
 	if !whole && len(spots) > 0 {
-		return []failure{{spots[len(spots)-1], 1, troubles[0]}, {spots[len(spots)/3], 1, troubles[1]}}
+		list = []failure{{spots[len(spots)-1], 1, troubles[0]}, {spots[len(spots)/3], 1, troubles[1]}}
+		if i := slices.IndexFunc(spots, func(s spot) bool { return s.op == vfs.OpSync }); i >= 0 {
+			list = append(list, failure{spots[i], 1, troubles[0]})
+		}
+		return list
 	}
 	for i, s := range spots {
 		for j, n := range slices.Compact([]int{1, min(2, counts[s]), max(counts[s]/3, min(2, counts[s]))}) {
@@ -117,16 +121,21 @@ func failuresOf(kind string, counts map[spot]int) (list []failure) {
 	return list
 }
 
-// sweepWrites runs some cases one after the other, and then kills and starts all nodes.
+// sweepWrites runs some cases one after the other, and then kills and starts all nodes. A power cut follows each failed sync, because only
+// that shows what the sync has dropped.
 func (r *rig) sweepWrites(list []failure) {
 	r.start()
 	met := 0
-	for _, f := range list {
+	for i, f := range list {
 		r.t.Log(f, "during", r.steps()[f.step].name)
 		if r.suffer(f) {
 			met++
 		}
 		r.recover(r.nodes[0])
+		if f.op == vfs.OpSync {
+			r.nodes[0].cutPower(harness.Rand(uint64(i)))
+			r.recover(r.nodes[0])
+		}
 	}
 	r.t.Logf("%d of %d faults were met", met, len(list))
 	if met == 0 {
