@@ -5,19 +5,22 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/helenusdb/helenus/internal/testutil/faults"
 )
 
 // This file gives orders to the clock and the disk of a node.
 
 // obey puts n.machine in force if the node runs. The end of a process is for others to notice.
-func (n *node) obey() {
+func (n *node) obey() faults.Answer {
 	if !n.up() || n.old {
-		return
+		return faults.Answer{}
 	}
 	a, err := n.wires.Give(n.machine, patience)
 	if n.feel(a.Felt); os.IsTimeout(err) {
 		must(fmt.Errorf("%v takes no faults; was its program built with the tag faults?", n))
 	}
+	return a
 }
 
 // cutPower ends the process, and leaves its files as a power cut could. It returns those that have changed.

@@ -1,11 +1,14 @@
 package main
 
 import (
+	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/testutil/faults"
 )
 
 // This file has the step that cuts the power.
@@ -16,6 +19,9 @@ import (
 func (w *week) powerCut() {
 	nodes := w.oneOrAll()
 	if w.commitSync != periodic {
+		if w.chance(2) {
+			w.failSyncs(nodes)
+		}
 		w.beforeCut()
 		w.load.burst(5)
 		w.cut(nodes)
@@ -60,6 +66,36 @@ func (w *week) powerCut() {
 			w.empty([]*history{w.tables.viewed})
 		}
 	})
+}
+
+// failSyncs fails a sync of the commit log on some nodes, and restarts them on disks that are sound again. What those syncs have dropped can
+// still be read, until the power is cut.
+func (w *week) failSyncs(nodes []*node) {
+	w.note("  the commit logs of %v fail to sync", nodes)
+	w.audit["power cuts after a failed sync"]++
+	for _, n := range nodes {
+		n.machine.Disk, n.machine.Only = faults.FailingSyncs, "commitlog-"
+		n.injure("failing disk")
+		n.obey()
+	}
+	await("the commit logs fail", func() error {
+		w.load.burst(5)
+		if i := slices.IndexFunc(nodes, func(n *node) bool { return n.healthy() == nil }); i >= 0 {
+			return fmt.Errorf("%v is healthy", nodes[i])
+		}
+		return nil
+	})
+	for _, n := range nodes {
+		dropped := n.obey().Dropped
+		w.bringDown(n)
+		n.machine.Disk, n.machine.Dropped = faults.Sound, dropped
+		n.cure("failing disk")
+	}
+	w.start(nodes...)
+	for _, n := range nodes {
+		n.machine.Dropped = nil
+	}
+	w.settle()
 }
 
 // cutWithoutRepair lets a node lose only writes that all other replicas have acknowledged. A quorum then still has each write, so all

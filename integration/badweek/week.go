@@ -172,6 +172,7 @@ func newWeek(f *fleet, seed uint64) *week {
 		"HELENUS_COMMITLOG_SYNC=" + commitSync,
 		fmt.Sprint("HELENUS_HINTED_HANDOFF_ENABLED=", r.IntN(3) > 0),
 		fmt.Sprint("HELENUS_AUTO_REPAIR=", t.grace == longGrace), // with a short grace it would never rest
+		"HELENUS_UNDO_WINDOW=" + pick(r, []string{"0s", "0s", "20s", "1h"}),
 	}
 	f.note("%v, gc_grace_seconds %d, read_repair %s, file system %+v", f.env, t.grace, t.readRepair, f.system)
 	l := &load{tables: t, note: f.note, rand: r, session: session{}, fresh: map[*history]int{}}

@@ -48,6 +48,8 @@ type Order struct {
 	System FileSystem
 	// Cuts is the number of power cuts that the machine has had before this process. Only the first Order sets it.
 	Cuts int
+	// Dropped is the last Answer.Dropped of the machine's previous process. Only the first Order sets it.
+	Dropped Dropped
 	// If the field Only is set, writes and syncs fail just for the files whose names contain this text.
 	Only string
 	// Stall makes all changes and syncs of the disk block for this long, counted from now.
@@ -73,7 +75,14 @@ type Answer struct {
 	// Felt is true if, since the previous order, a fault of the disk has failed an operation, or has held up a read or a log for a second.
 	// The files of the history do not count, because nothing depends on them.
 	Felt bool
+	// Dropped has what failed syncs have dropped, if the order has the condition FailingSyncs.
+	// A later process knows of it only through Order.Dropped.
+	Dropped Dropped
 }
+
+// Dropped holds what the disk has in place of the sectors whose sync has failed, without trailing zeros. The keys are the number of a file's
+// inode, and the number of a sector.
+type Dropped map[uint64]map[int64][]byte
 
 // Remains is what a power cut leaves of a file.
 type Remains struct {

@@ -91,6 +91,31 @@ func TestFailingDisk(t *testing.T) {
 	}
 }
 
+// TestFailedSyncOutlastsProcess lets a second process sync two files whose sync has failed. It writes only one of them again.
+func TestFailedSyncOutlastsProcess(t *testing.T) {
+	m, dir := new(Machine), t.TempDir()
+	write := func(name, text string) error {
+		f, err := m.Disk(vfs.OS{}).Open(dir + "/" + name)
+		must(t, err)
+		if text != "" {
+			_, err = f.WriteAt([]byte(text), 0)
+		}
+		return errors.Join(err, f.Sync(), f.Close())
+	}
+	obey(t, m, Order{Disk: FailingSyncs})
+	for _, name := range []string{"a", "b"} {
+		must(t, os.WriteFile(dir+"/"+name, []byte("old"), 0o600))
+		if write(name, "new") == nil {
+			t.Fatal("a sync succeeds")
+		}
+	}
+	m = &Machine{unsynced: unsynced{inherited: obey(t, m, Order{Disk: FailingSyncs}).Dropped}}
+	must(t, write("a", ""), write("b", "new"))
+	if left := obey(t, m, Order{Cut: 1}).Left; len(left) != 1 || string(left[dir+"/a"].Content) != "old" {
+		t.Errorf("the power cut changes %v", left)
+	}
+}
+
 // TestPowerCut replaces a file without syncing the folder, and appends to another without syncing it.
 func TestPowerCut(t *testing.T) {
 	seen := map[string]bool{}

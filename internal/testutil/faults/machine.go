@@ -55,7 +55,7 @@ func FromEnvironment() (*Machine, error) {
 	if err := json.Unmarshal([]byte(text), &first); err != nil {
 		return nil, fmt.Errorf("%s: %w", Variable, err)
 	}
-	m := &Machine{system: first.System, cuts: first.Cuts, address: first.Address}
+	m := &Machine{system: first.System, cuts: first.Cuts, address: first.Address, unsynced: unsynced{inherited: first.Dropped}}
 	if m.address != "" {
 		m.network = sicknet.New(1)
 	}
@@ -99,6 +99,9 @@ func (m *Machine) Obey(o Order) (a Answer, err error) {
 	m.only, m.stalled, m.fuse = o.Only, time.Now().Add(o.Stall), o.Fuse
 	m.sickenLocked(o)
 	a.Felt = m.felt.Swap(false)
+	if o.Disk == FailingSyncs {
+		a.Dropped = m.unsynced.dropped()
+	}
 	if o.Cut != 0 {
 		m.dead = true
 		a.Left, err = m.unsynced.cut(rand.New(rand.NewPCG(o.Cut, 0)))

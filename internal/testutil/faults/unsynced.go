@@ -3,6 +3,7 @@
 package faults
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"io/fs"
@@ -12,18 +13,22 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // sector is the unit that a power cut keeps or loses whole.
 const sector = 512
 
 // unsynced tracks the changes that a power cut may undo. It allows the same losses as vfs.Mem.CrashClone, but for real files. Data that
-// earlier processes wrote counts as synced.
+// earlier processes wrote counts as synced, unless Order.Dropped lists it.
 type unsynced struct {
 	files map[string]*inode
 	// This map holds, for each folder, the changes of file names since the folder's last sync, oldest first. One change can involve
 	// several names, which survive or are lost together.
 	folders map[string][][]renaming
+	// inherited is Order.Dropped. heirs has those of its files that this process has used, because it may spell their names in several ways.
+	inherited Dropped
+	heirs     map[uint64]*inode
 }
 
 // A renaming records that a name in a folder has changed its target, so that a power cut can undo the change. The field "was" is the file
@@ -37,7 +42,8 @@ type renaming struct {
 type inode struct {
 	// This open descriptor keeps the file's content readable after the file is deleted. The garbage collector closes the descriptor.
 	real   *os.File
-	synced int64 // the size at the last sync
+	number uint64 // of the real inode
+	synced int64  // the size at the last sync
 	dirty  bool
 	// sectors holds the previous content of each sector that has changed since the last sync, by sector number.
 	sectors map[int64]*oldSector
@@ -65,15 +71,43 @@ func (u *unsynced) find(name string) (*inode, error) {
 			return n, nil
 		}
 	}
+	number := info.Sys().(*syscall.Stat_t).Ino
+	if n := u.heirs[number]; n != nil {
+		u.files[name] = n
+		return n, nil
+	}
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	if u.files == nil {
-		u.files, u.folders = map[string]*inode{}, map[string][][]renaming{}
+		u.files, u.folders, u.heirs = map[string]*inode{}, map[string][][]renaming{}, map[uint64]*inode{}
 	}
-	u.files[name] = &inode{real: f, synced: info.Size(), sectors: map[int64]*oldSector{}}
-	return u.files[name], nil
+	n := &inode{real: f, number: number, synced: info.Size(), sectors: map[int64]*oldSector{}}
+	for i, content := range u.inherited[n.number] {
+		n.sectors[i], n.dirty = &oldSector{dropped: true}, true
+		copy(n.sectors[i].content[:], content)
+		u.heirs[number] = n
+	}
+	u.files[name] = n
+	return n, nil
+}
+
+// dropped returns the sectors that failed syncs have dropped, and that were not written again.
+func (u *unsynced) dropped() Dropped {
+	all := Dropped{}
+	for _, n := range u.files {
+		sectors := map[int64][]byte{}
+		for i, s := range n.sectors {
+			if s.dropped {
+				sectors[i] = bytes.Clone(bytes.TrimRight(s.content[:], "\x00"))
+			}
+		}
+		if len(sectors) > 0 {
+			all[n.number] = sectors
+		}
+	}
+	return all
 }
 
 // note records a change of names within one folder.
