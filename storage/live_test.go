@@ -176,7 +176,8 @@ func TestUnfinished(t *testing.T) {
 	errorsOf(t, vfs.WriteFile(fs, dir+"/"+folder.RestoredMark, nil))
 	for _, want := range []int{1, 0} {
 		e, stats = mustOpen(t, "/d", opts, table)
-		if e.Close(); len(stats.Replaced) != want {
+		e.Close()
+		if len(stats.Replaced) != want {
 			t.Errorf("the start reports %v, want %d losses", stats.Replaced, want)
 		}
 	}

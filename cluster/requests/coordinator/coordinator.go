@@ -182,7 +182,8 @@ func (c *Coordinator) current(epoch uint64) error {
 // Call sends a request to a node. The request is not sent if another host has taken that node's address.
 func (c *Coordinator) Call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
 	// A local step that runs inline has no timeout. A doubt about the disk must not fail a request for which the disk is merely slow.
-	if m.To = n.ID; c.isSelf(n) && c.timeouts == &c.configured && c.health.DiskDoubted() && !c.awaitsSync(m.Verb) {
+	m.To = n.ID
+	if c.isSelf(n) && c.timeouts == &c.configured && c.health.DiskDoubted() && !c.awaitsSync(m.Verb) {
 		m.Timeout += c.configured.Load().Misc
 	}
 	c.net.Call(n.Internode, m, done)
