@@ -143,6 +143,7 @@ func (c damageCase) run(r *rig) {
 		r.must(n.stop())
 	}
 	file := c.damage(r)
+	n.untidy = c.kind.name == "snapshot-manifest" && c.harm.name == "delete"
 	if c.when == inUse && n.run != nil {
 		if c.harm.name == "delete" && strings.Contains(file.name, "-big-") && os.Getenv(storage.TinyBudgetVariable) != "" {
 			// The node has closed the file, so reads of it fail until the restart. The check still fails the test for a wrong answer.
@@ -293,7 +294,8 @@ func (r *rig) follow(refusal string, file victim) {
 		names, err := disk.List(path.Clean(dir))
 		r.must(err)
 		for _, name := range names {
-			if strings.HasPrefix(name, start) {
+			// The advice names only files, and a shell's star passes over hidden ones.
+			if info, _ := disk.Stat(dir + name); strings.HasPrefix(name, start) && !info.Dir && name[0] != '.' {
 				r.must(disk.Remove(dir + name))
 			}
 		}

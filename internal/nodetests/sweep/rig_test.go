@@ -73,6 +73,8 @@ type node struct {
 	usualAdmin bool
 	// cutsClients makes a kill end the connections of clients and tools at once, as it ends those of peers.
 	cutsClients bool
+	// untidy says that the test has left stray files, which a start rightly keeps.
+	untidy bool
 	// process is the node's latest run, even while that starts. refused says that the hook has failed an operation of that run.
 	process atomic.Pointer[localring.Process]
 	refused atomic.Bool
@@ -246,7 +248,7 @@ func (n *node) launch(ctx context.Context, run *localring.Process) error {
 		return fmt.Errorf("%s: %w", n, err)
 	}
 	// A node whose disk fails cannot clean its folder.
-	if err := folder.Check(func() bool { return n.refused.Load() || errors.Is(ctx.Err(), context.Canceled) }); err != nil {
+	if err := folder.Check(func() bool { return n.untidy || n.refused.Load() || errors.Is(ctx.Err(), context.Canceled) }); err != nil {
 		n.rig.t.Errorf("%s: %v", n, err)
 	}
 	return nil
