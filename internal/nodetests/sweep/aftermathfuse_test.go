@@ -148,7 +148,8 @@ func (a *aftermath) interrupt(receivers []*machine, operation func(context.Conte
 		m.halt()
 		m.disk = cmp.Or(f.remains, m.disk)
 		time.Sleep(oneOf(a.rand, time.Second/10, 3*time.Second))
-	} else if exit := m.exit(); exit != nil || a.chance(2) {
+	} else if exit := m.exit(); exit != nil || a.chance(2) || (m.run != nil && m.run.Node.Healthy() != nil) {
+		// This disk also refuses writes into reserved space. If that strikes within a sync, the commit log fails until a restart.
 		a.note("kill %s, unless it has ended: %v", m.name, exit)
 		m.halt()
 	}
