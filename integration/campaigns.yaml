@@ -332,10 +332,10 @@ campaigns:
   - name: filled
     shows: A node that writes, a restore, an import, a join, a repair or a load have filled to 70 % takes two overwrites of each row.
     needs: Linux with user namespaces
-    takes: 5 minutes
+    takes: 10 minutes
     schedule: nightly
     make: build
-    tests: [integration/filled]
+    tests: [integration/filled TestFilledNodeTakesOverwrites]
 
   - name: small
     shows: Nodes and clients work in containers of 128 to 512 MiB, with values of all sizes.
