@@ -71,7 +71,8 @@ func (w *week) neededKeys(n *node, tidy bool) (names []string) {
 		var s operations.EncryptionStatus
 		names, err = nil, n.call("encryptionstatus", admin.Nothing{}, &s)
 		for _, k := range s.Keys {
-			if names = append(names, k.Key); tidy && k.Stale && k.Key != "" && k.Copies > 0 {
+			names = append(names, k.Key)
+			if tidy && k.Stale && k.Key != "" && k.Copies > k.Undo { // the undo history keeps its key until it expires
 				w.note("  %v are removed", k.Folders)
 				for _, place := range k.Folders {
 					must(os.RemoveAll(place))
