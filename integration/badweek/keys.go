@@ -221,7 +221,7 @@ func marked(dir string) (names []string) {
 }
 
 // keptAsWritten matches the copies that nodetool reencrypt leaves alone.
-var keptAsWritten = regexp.MustCompile(`/(snapshots|damaged|doubtful|unused|audit-log|import|staging)/|/dropped\.|\.replaced`)
+var keptAsWritten = regexp.MustCompile(`/(snapshots|damaged|doubtful|unused|audit-log|import|staging|undo)/|/dropped\.|\.replaced`)
 
 // checkMarker ends the week if a file shows the marker. In a week that was always encrypted, that holds for every file of every node that
 // ever ran, for their logs, and for the backup. Any other week is encrypted now, and then it holds for the files that the members work with.
