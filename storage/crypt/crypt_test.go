@@ -316,6 +316,24 @@ func TestRewriteAfterRefusedRename(t *testing.T) {
 	}
 }
 
+// TestPreparedSegmentFollowsEachKey changes the key twice while a segment of the commit log waits for its first record.
+func TestPreparedSegmentFollowsEachKey(t *testing.T) {
+	const segment = "d/commitlog-0000000000000001.log"
+	disk := newDisk()
+	fsys := New(disk, must(Writing(secret("a"))))
+	f := must(fsys.Create(segment))
+	check(t, f.Reserve(10_000))
+	for _, keys := range [][]string{{"b", "a"}, {"c", "b"}} {
+		fsys.SetKeys(must(Writing(secret(keys[0]), secret(keys[1]))))
+		check(t, fsys.RewriteFolder("d"))
+	}
+	must(f.WriteAt([]byte("record"), 0))
+	check(t, f.Close())
+	if got, err := vfs.ReadFile(New(disk, must(Writing(secret("c")))), segment, 10); string(got) != "record" {
+		t.Errorf("with the last key, the segment has %q: %v", got, err)
+	}
+}
+
 // TestReservedRoomSuffices fills a file up to its reserved size on a disk that is otherwise full, also after a rewrite.
 func TestReservedRoomSuffices(t *testing.T) {
 	const size = 100_000

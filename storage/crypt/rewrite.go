@@ -117,6 +117,10 @@ func (s *shared) copyTo(raw vfs.File, keys *Keyring) (content, error) {
 			return next, err
 		}
 		next.plain, next.header = b, h
+		// A survey must find the key also of a file that has no content yet.
+		if err := b.writeHeader(); err != nil {
+			return next, err
+		}
 	}
 	size, err := s.plain.Size()
 	if err == nil && s.reserved > 0 {
