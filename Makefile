@@ -131,8 +131,9 @@ test-module:
 	$(TEST) -tags invariants -parallel 4 ./...
 
 # A short test of the real program with a real driver, and Cassandra's recorded answers, which are the main test of the planner.
+# Its tests mostly wait, so all run at once.
 test-smoke: build
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(TEST) -count=1 ./smoke ./oracle
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(TEST) -count=1 -parallel 16 ./smoke ./oracle
 
 # The real program with drivers, rings and recorded answers of Cassandra. Most of these tests wait for their nodes, so several run at once.
 test-integration: build

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 )
 
 // Difference is one answer that differs from Cassandra's.
@@ -44,7 +45,7 @@ func Compare(script string, want, got []Answer, deviations []*Deviation) ([]Diff
 		d := Difference{Script: script, Line: g.Line, Title: g.Title, Want: w.Lines, Got: lines}
 		for _, v := range deviations {
 			if v.explains(&d) {
-				v.used = true
+				v.used.Store(true)
 				d.Deviation = v
 				break
 			}
@@ -90,11 +91,11 @@ type Deviation struct {
 	Cassandra *regexp.Regexp // matches a line of Cassandra's answer
 	Answer    *regexp.Regexp // matches a line of Helenus's answer
 	Reason    string
-	used      bool
+	used      atomic.Bool
 }
 
 // Used says whether the deviation has explained a difference since it was loaded.
-func (v *Deviation) Used() bool { return v.used }
+func (v *Deviation) Used() bool { return v.used.Load() }
 
 func (v *Deviation) explains(d *Difference) bool {
 	if ok, _ := path.Match(v.Scripts, d.Script); !ok || !v.Statement.MatchString(d.Title) {

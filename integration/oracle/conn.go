@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"time"
 )
@@ -21,6 +22,7 @@ const (
 	opStartup  = 0x01
 	opReady    = 0x02
 	opLogin    = 0x03 // AUTHENTICATE
+	opOptions  = 0x05
 	opQuery    = 0x07
 	opResult   = 0x08
 	opPrepare  = 0x09
@@ -43,6 +45,8 @@ type conn struct {
 	framed  bool
 	stream  int16
 	flags   byte // of the header of each request
+	// overtaking holds the events that have arrived while ask waited for an answer.
+	overtaking []frame
 }
 
 // defaultLogin is the account that logs in if the server asks for a login and the script names none. Cassandra creates
@@ -105,6 +109,10 @@ func (c *conn) ask(opcode byte, body []byte) (frame, error) {
 		return frame{}, err
 	}
 	f, err := readFrame(c.r)
+	for err == nil && f.opcode == opEvent {
+		c.overtaking = append(c.overtaking, f)
+		f, err = readFrame(c.r)
+	}
 	if err != nil {
 		return frame{}, err
 	}
@@ -116,15 +124,20 @@ func (c *conn) ask(opcode byte, body []byte) (frame, error) {
 
 // event waits for an event pushed by the server. ok is false if none arrived in time.
 func (c *conn) event(wait time.Duration) (f frame, ok bool, err error) {
-	if err := c.nc.SetReadDeadline(time.Now().Add(wait)); err != nil {
-		return frame{}, false, err
+	if len(c.overtaking) == 0 {
+		if err := c.nc.SetReadDeadline(time.Now().Add(wait)); err != nil {
+			return frame{}, false, err
+		}
+		if f, err = readFrame(c.r); !errors.Is(err, os.ErrDeadlineExceeded) {
+			return f, err == nil, err
+		}
+		// On a busy machine the time can pass before either side has run. The answer to a request comes after the queued events.
+		if _, err := c.ask(opOptions, nil); err != nil || len(c.overtaking) == 0 {
+			return frame{}, false, err
+		}
 	}
-	f, err = readFrame(c.r)
-	var timeout net.Error
-	if errors.As(err, &timeout) && timeout.Timeout() {
-		return frame{}, false, nil
-	}
-	return f, err == nil, err
+	f, c.overtaking = c.overtaking[0], c.overtaking[1:]
+	return f, true, nil
 }
 
 // request holds the parameters that QUERY, EXECUTE and BATCH have in common.

@@ -3,7 +3,10 @@ package oracle
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 )
 
@@ -42,11 +45,12 @@ func TestDialect6(t *testing.T) {
 
 // judgeWith judges a folder of scripts with settings as cassandra.yaml has them.
 func judgeWith(t *testing.T, folder string, settings ...string) {
+	var env []string
 	for _, s := range settings {
 		name, value, _ := strings.Cut(s, ": ")
-		t.Setenv("HELENUS_"+strings.ToUpper(name), value)
+		env = append(env, "HELENUS_"+strings.ToUpper(name)+"="+value)
 	}
-	judgeFolder(t, filepath.Join("scripts", folder))
+	judgeFolder(t, filepath.Join("scripts", folder), os.Getenv("HELENUS_ADDR"), env...)
 }
 
 // accessSettings are the settings of cassandra.yaml used to record the scripts about roles and permissions (run.sh).
@@ -56,14 +60,13 @@ var accessSettings = []string{
 	"credentials_validity: 0ms", "materialized_views_enabled: true",
 }
 
-// judgeFolder judges the scripts of a folder. Unless HELENUS_ADDR names a server, the rows that each script leaves must also survive a flush,
-// a compaction and a restart, and the node must log no error.
-func judgeFolder(t *testing.T, folder string) {
-	address := os.Getenv("HELENUS_ADDR")
-	var node *keeper
-	if address == "" {
-		node = startKeeper(t)
-	}
+// scriptsPerNode is the number of scripts above which a folder gets another node. Scripts spend most of their time waiting, for the disk
+// or because Cassandra needed a pause at that place, so the nodes run side by side.
+const scriptsPerNode = 5
+
+// judgeFolder judges the scripts of a folder on the server at an address. If the address is empty, it starts nodes with the variables in
+// env. Then the rows that each script leaves must also survive a flush, a compaction and a restart, and the nodes must log no error.
+func judgeFolder(t *testing.T, folder, address string, env ...string) {
 	deviations, err := LoadDeviations("deviations.md")
 	if err != nil {
 		t.Fatal(err)
@@ -72,21 +75,36 @@ func judgeFolder(t *testing.T, folder string) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scripts: %v", err)
 	}
-	ran := 0
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".cql"), func(t *testing.T) {
-			ran++
-			run := NewRunner(address).Run
-			if node != nil {
-				run = func(s *Script) ([]Answer, error) { return node.play(t, s) }
+	if address != "" {
+		for _, file := range files {
+			t.Run(scriptName(file), func(t *testing.T) { judgeFile(t, NewRunner(address).Run, file, deviations) })
+		}
+		return
+	}
+
+	t.Parallel()
+	shares := slices.Collect(slices.Chunk(files, scriptsPerNode))
+	var keepers []*keeper
+	for range shares {
+		keepers = append(keepers, startKeeper(t, env))
+	}
+	var ran atomic.Int64
+	var nodes sync.WaitGroup
+	for i, node := range keepers {
+		nodes.Go(func() {
+			for _, file := range shares[i] {
+				t.Run(scriptName(file), func(t *testing.T) {
+					ran.Add(1)
+					judgeFile(t, func(s *Script) ([]Answer, error) { return node.play(t, s) }, file, deviations)
+				})
 			}
-			judgeFile(t, run, file, deviations)
 		})
 	}
-	if node != nil {
+	nodes.Wait()
+	for _, node := range keepers {
 		node.judgeStored(t)
 	}
-	if t.Failed() || ran < len(files) || node == nil {
+	if t.Failed() || int(ran.Load()) < len(files) {
 		return
 	}
 	for _, v := range deviations {
@@ -98,6 +116,8 @@ func judgeFolder(t *testing.T, folder string) {
 		}
 	}
 }
+
+func scriptName(file string) string { return strings.TrimSuffix(filepath.Base(file), ".cql") }
 
 // judgeFile compares the answers that "run" gives to a script with the recorded ones.
 func judgeFile(t *testing.T, run func(*Script) ([]Answer, error), file string, deviations []*Deviation) {

@@ -11,7 +11,6 @@ func TestPolicy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("HELENUS_ADDR", "") // nodetool must reach the same node
-	t.Setenv("HELENUS_CONFIG", filepath.Join(folder, "cassandra.yaml"))
-	judgeFolder(t, folder)
+	// HELENUS_ADDR does not count here, because nodetool must reach the same node.
+	judgeFolder(t, folder, "", "HELENUS_CONFIG="+filepath.Join(folder, "cassandra.yaml"))
 }

@@ -24,8 +24,8 @@ type keeper struct {
 	kept []string
 }
 
-func startKeeper(t *testing.T) *keeper {
-	subject, err := StartSubject(t.TempDir(), spareport.Number(t))
+func startKeeper(t *testing.T, env []string) *keeper {
+	subject, err := StartSubject(t.TempDir(), spareport.Number(t), env...)
 	must(t, err)
 	t.Cleanup(func() {
 		complaints, err := subject.Stop()
