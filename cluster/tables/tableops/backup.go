@@ -216,7 +216,7 @@ func (ops *Service) restoreStaging(r operations.RestoreTarget) (*schema.Table, *
 	if t == nil {
 		return nil, nil, operations.Refused("table %s does not exist", r.TableID)
 	}
-	if !s.Meta.AtRest() || r.Spans != operations.HashSpans(ops.ownSpans(s.Placements.Of(t.Keyspace))) {
+	if mayMove(&s.Meta.Motion, t.Keyspace) || r.Spans != operations.HashSpans(ops.ownSpans(s.Placements.Of(t.Keyspace))) {
 		return nil, nil, operations.Failed("the replicas of keyspace %s have changed during the restore", t.Keyspace)
 	}
 	area, err := ops.opts.Engine.Transfers().Staging(t.ID, r.Backup, r.Spans, ops.opts.Events.EmptiedAt(t.ID))
@@ -224,6 +224,13 @@ func (ops *Service) restoreStaging(r operations.RestoreTarget) (*schema.Table, *
 		err = transfer.ErrDiscarded
 	}
 	return t, area, err
+}
+
+// mayMove reports whether a move that is under way or waiting can change the replicas of a keyspace. A new replication of another keyspace
+// cannot. A young ring makes such a move by itself, for its roles.
+func mayMove(m *metadata.Motion, keyspace string) bool {
+	changesRing := func(move *metadata.Move) bool { return move.Kind != metadata.Replicating }
+	return m.Placed[keyspace] != nil || len(m.Lost) > 0 || slices.ContainsFunc(m.Moves, changesRing)
 }
 
 // Stage implements admin.Archiver.
