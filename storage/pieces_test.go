@@ -65,7 +65,7 @@ func TestStreamDividesLargeSSTable(t *testing.T) {
 	}
 }
 
-// TestImportDividesLargeSSTable imports a snapshot with one SSTable. A small one stays whole, and so does one for whose copy there is no room.
+// TestImportDividesLargeSSTable imports a snapshot with one SSTable. It stays whole if it is small, or if the disk has no room for its pieces.
 func TestImportDividesLargeSSTable(t *testing.T) {
 	harness.Tier2(t)
 	for percent, divided := range map[int]bool{10: false, 30: true, 60: false} {

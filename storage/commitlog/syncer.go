@@ -113,7 +113,7 @@ func (l *Log) write(sync bool) error {
 	before, point := l.taken, l.point
 	if sync {
 		if l.padLocked() {
-			before++ // no writer stands behind that record
+			before++ // no writer waits for that record
 		}
 		l.taken, l.syncing, l.asked, l.wanted = l.seq, l.pos, false, false
 		l.begun, l.point = point, l.newSyncPoint()

@@ -25,7 +25,9 @@ func (r *ttlRecord) note(longest int32, expiring bool) {
 
 func (r *ttlRecord) noteFile(f *File) {
 	s := &f.reader.Statistics().Stats
-	if r.note(s.MaxTTL, s.MaxTTL > 0); s.MaxLocal == row.NoLocal {
+	// A write does not count a view's expired marker as an expiring value, so no record is saved for it.
+	expiring := s.MaxTTL > 0 && s.MaxTTL != row.ExpiredTTL
+	if r.note(s.MaxTTL, expiring); s.MaxLocal == row.NoLocal {
 		r.note(row.Forever, false)
 	}
 }

@@ -53,3 +53,16 @@ func TestViewIsCheckedAfterRowsCameFromOutside(t *testing.T) {
 		})
 	}
 }
+
+// TestRemovedViewRowIsNoExpiringValue restarts a node whose view has an expired row marker, and whose tables never had a TTL.
+func TestRemovedViewRowIsNoExpiringValue(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		m, views := newMachine(t, 1), variables("materialized_views_enabled", "true")
+		m.start(m, views).must("", createKeyspace, "CREATE TABLE k.t (p int PRIMARY KEY, v int)",
+			"CREATE MATERIALIZED VIEW k.m AS SELECT * FROM k.t WHERE p IS NOT NULL AND v IS NOT NULL PRIMARY KEY (v, p)",
+			"INSERT INTO k.t (p, v) VALUES (1, 1)", "INSERT INTO k.t (p, v) VALUES (1, 2)")
+		if log := m.stop().start(m, views).log.String(); strings.Contains(log, "longest TTLs") {
+			t.Error(log)
+		}
+	})
+}
