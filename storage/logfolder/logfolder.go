@@ -207,10 +207,11 @@ func (p *pair) otherHome(c *contents) *pair {
 	return nil
 }
 
-// needs reports whether the node runs or was killed, and would look for its last writes in dir.
+// needs reports whether the node would look in dir for its undo history, or for its last writes because it runs or was killed.
 func (p *pair) needs(dir string) bool {
 	c, _ := p.survey(dir) // the caller has read the folder before
-	return p.wasKilled() && c.hasLastStart
+	hasHistory := folder.IsDir(p.FS, path.Join(dir, folder.UndoDir))
+	return c.hasLastStart && (p.wasKilled() || hasHistory)
 }
 
 // lock keeps other nodes out of a log's folder, also those that have the same paths in another container.
@@ -248,8 +249,8 @@ func (p *pair) ownLogAdvice() string {
 }
 
 func (p *pair) refuseTaken(owner string) error {
-	return fmt.Errorf("%s is the commit log of %s, which is running or was killed. Nothing was changed. If you have moved that folder to %s, "+
-		"rename the old one. To serve a copy beside it, %s", p.Log, owner, p.Data, p.ownLogAdvice())
+	return fmt.Errorf("%s is the commit log of %s, which is running or was killed, or has its undo history there. Nothing was changed. "+
+		"If you have moved that folder to %s, rename the old one. To serve a copy beside it, %s", p.Log, owner, p.Data, p.ownLogAdvice())
 }
 
 func (p *pair) refuseMissing() error {

@@ -236,6 +236,16 @@ func TestStarts(t *testing.T) {
 		{"a copy beside the running node", func(d disk) { d.start("first", "log", true); d.copy("first", "data") }, "log", "is running or was killed", 0},
 		{"such a copy with its own log", func(d disk) { d.start("first", "log", true); d.copy("first", "data") }, inside, "cannot find", 0},
 		{"a copy on a new disk", func(d disk) { d.start("first", "log", false); d.copy("first", "data") }, "log", "", 1},
+		{"a copy beside a stopped node with a history", func(d disk) {
+			d.start("first", "log", false)
+			d.must(d.fs.MkdirAll(d.path("log/undo")))
+			d.copy("first", "data")
+		}, "log", "undo history", 0},
+		{"a moved node with a history", func(d disk) {
+			d.start("first", "log", false)
+			d.must(d.fs.MkdirAll(d.path("log/undo")))
+			d.rename("first", "data")
+		}, "log", "", 1},
 		{"two logs", func(d disk) { d.start("data", "old", true); d.copy("old", "log") }, "log", "", 1},
 		{"a copied log of a stopped node", func(d disk) { d.start("data", "old", false); d.copy("old", "log") }, "log", "", 1},
 		{"a damaged record", func(d disk) { d.start("data", "log", true); d.touch("data/" + smallfile.LogPlace.Name) }, "log", "", 1},
