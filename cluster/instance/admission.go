@@ -5,15 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/netip"
 	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/node"
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/planner/access"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/undo"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -27,18 +30,36 @@ type admission struct {
 	cfg     *config.Config
 	options *Options
 	node    *node.Options
+	// peerPort is the value of operations.PeerPort, or "".
+	peerPort string
+	// told says that members or a snapshot have told their logins during this start.
+	told bool
 	// logins holds cfg.LoginSettings for the goroutine that answers other nodes.
 	logins atomic.Pointer[map[string]string]
 }
 
 func newAdmission(cfg *config.Config, f *Options, o *node.Options) *admission {
 	a := &admission{cfg: cfg, options: f, node: o}
+	if guardsPeers(cfg) {
+		a.peerPort = operations.PortGuarded
+	} else if exposesPeerPort(cfg, o) {
+		a.peerPort = operations.PortOpen
+	}
 	a.announce(nil)
 	return a
 }
 
 // Logins implements metadata.Admission.
 func (a *admission) Logins() map[string]string { return *a.logins.Load() }
+
+// Protections implements metadata.Admission.
+func (a *admission) Protections() map[string]string {
+	all := maps.Clone(a.Logins())
+	if len(all) > 0 && a.peerPort != "" {
+		all[operations.PeerPort] = a.peerPort
+	}
+	return all
+}
 
 // Found implements metadata.Admission.
 func (a *admission) Found() error {
@@ -68,6 +89,12 @@ func (a *admission) Restore(saved map[string]string) error {
 	if saved == nil {
 		return a.inherit(nil)
 	}
+	wasGuarded := saved[operations.PeerPort] == operations.PortGuarded
+	if wasGuarded && a.peerPort == operations.PortOpen && !a.cfg.Internode.SecretOptional {
+		return ConfigError{fmt.Errorf("the snapshot's node guarded its port for nodes. At %v, other machines would need no login to read all data. "+
+			"Give all nodes an internode_secret_file or their certificates, or HELENUS_INTERNODE_SECRET_OPTIONAL=true to leave the port open",
+			a.node.Listen)}
+	}
 	return a.inherit([]map[string]string{saved})
 }
 
@@ -78,7 +105,8 @@ func (a *admission) inherit(members []map[string]string) error {
 	if err != nil {
 		return ConfigError{err}
 	}
-	a.cfg.Protections.Untold = len(members) == 0 && a.cfg.LoginsUnnamed()
+	a.told = len(members) > 0
+	a.cfg.Protections.Untold = !a.told && a.cfg.LoginsUnnamed()
 	if a.announce(lines); len(lines) == 0 && !a.cfg.Protections.Untold {
 		return nil
 	}
@@ -134,14 +162,40 @@ func (a *admission) finish(ctx context.Context, n *node.Node, beforeWait func() 
 
 // followOthers turns logins on if all running members have them, so that a start without logins does not leave one node open for good.
 func (a *admission) followOthers(ctx context.Context, n *node.Node) error {
-	if a.cfg.Protections.IsRevoked("authenticator") || !n.HasPeers() {
+	if a.cfg.Protections.IsRevoked("authenticator") {
 		return nil
 	}
-	members, err := n.LoginsOfOthers(ctx)
-	if err != nil || len(members) == 0 {
-		return err
+	if n.HasPeers() {
+		members, err := n.LoginsOfOthers(ctx)
+		if err != nil {
+			return err
+		}
+		if len(members) > 0 {
+			return a.inherit(members)
+		}
 	}
-	return a.inherit(members)
+	return a.followRoles(ctx, n)
+}
+
+// followRoles turns logins on if the node has no record of its protections, and its roles show that it had logins.
+func (a *admission) followRoles(ctx context.Context, n *node.Node) error {
+	if a.told || a.node.Dir == "" || vfs.Exists(a.node.FS, smallfile.Protections.Path(a.node.Dir)) {
+		return nil
+	}
+	past, err := pastLogins(ctx, n)
+	if errors.Is(err, access.ErrPastUnknown) {
+		return ConfigError{fmt.Errorf("%w: %w. Give the node its authenticator and authorizers, or HELENUS_AUTHENTICATOR=AllowAllAuthenticator",
+			config.ErrNoRecord, err)}
+	}
+	if past == nil { // earlier versions have no record without protections, and such a node must not wait for the replicas of the roles
+		return nil
+	}
+	return a.inherit([]map[string]string{past})
+}
+
+// pastLogins returns the settings for logins that the stored roles show.
+func pastLogins(ctx context.Context, n *node.Node) (map[string]string, error) {
+	return access.New(access.Options{Backend: n.Backend(), Partitioner: n.Partitioner()}).PastSettings(ctx)
 }
 
 // askForLogins returns the settings of the members that serve clients, or else those that the stored roles show.
@@ -149,7 +203,7 @@ func askForLogins(ctx context.Context, n *node.Node) ([]map[string]string, error
 	if members := n.Inspector.SettingsOfOthers(ctx); len(members) > 0 {
 		return members, nil
 	}
-	past, err := access.New(access.Options{Backend: n.Backend(), Partitioner: n.Partitioner()}).PastSettings(ctx)
+	past, err := pastLogins(ctx, n)
 	return []map[string]string{past}, err
 }
 

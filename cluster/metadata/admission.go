@@ -13,11 +13,13 @@ type Admission interface {
 	// Logins returns this node's settings for logins, which it tells new nodes. The map is empty, but not nil, if clients need no login.
 	// It is nil while the node does not know.
 	Logins() map[string]string
+	// Protections returns Logins, and may add entries that only snapshots and backups need.
+	Protections() map[string]string
 	// Found is called before the node founds a cluster.
 	Found() error
 	// Join is called before each attempt to register, with the Logins of the members that have told them. Older versions tell none.
 	Join(members []map[string]string) error
-	// Restore is called with the Logins that a snapshot has saved, before the node's metadata are put back from it. Older versions saved none.
+	// Restore is called with the Protections that a snapshot has saved, before the node's metadata are put back from it. Older versions saved none.
 	Restore(saved map[string]string) error
 }
 

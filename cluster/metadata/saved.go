@@ -27,7 +27,7 @@ type Saved struct {
 	Records [][]byte `json:"records"`
 	// Position says where in the commit log the snapshot was taken. It is nil if the snapshot was not flushed, or is from an older version.
 	Position *archive.Position `json:"position,omitempty"`
-	// Logins is the result of Admission.Logins. It is nil if the snapshot is from version 0.4.0 or earlier.
+	// Logins is the result of Admission.Protections. It is nil if the snapshot is from version 0.4.0 or earlier.
 	Logins map[string]string `json:"logins,omitzero"`
 }
 
@@ -40,7 +40,7 @@ func Save(fsys vfs.FS, path string, folder *format.Folder, host schema.UUID, s *
 	}
 	x := Saved{Position: at, Records: [][]byte{(&disk{host: host}).identity(), append([]byte{recordState}, state...)}}
 	if a != nil {
-		x.Logins = a.Logins()
+		x.Logins = a.Protections()
 	}
 	// A single node saves its whole log, because it has no peer to get a log from.
 	if len(s.Topology.Nodes()) == 1 {

@@ -306,7 +306,7 @@ func (n *Node) snapshotParcel(t *schema.Table, at *archive.Position) ([]byte, er
 	case localdata.SchemaCarrier(s.Schema).ID:
 		x := savedSchema{Epoch: s.Schema.Epoch}
 		if a := n.opts.Admission; a != nil {
-			x.Logins = a.Logins()
+			x.Logins = a.Protections()
 		}
 		x.Changes = sliceutil.Append(x.Changes, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 		return json.Marshal(&x)

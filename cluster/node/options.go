@@ -96,5 +96,5 @@ func (o *Options) logins() map[string]string {
 	if o.Admission == nil {
 		return nil
 	}
-	return o.Admission.Logins()
+	return o.Admission.Protections()
 }

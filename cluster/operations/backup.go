@@ -38,7 +38,7 @@ type Layout struct {
 	// Encrypted says that the node encrypts its files.
 	Encrypted bool `json:"encrypted,omitempty"`
 	// Logins holds the node's authenticator and authorizers that are on, by the names of their settings. It is empty if clients need no
-	// login, and nil from version 0.5.0 and earlier.
+	// login, and nil from version 0.5.0 and earlier. Beside logins it may have the entry PeerPort.
 	Logins map[string]string `json:"logins,omitzero"`
 	// Migrating lists the keyspaces of a live migration.
 	Migrating []string `json:"migrating,omitempty"`
@@ -199,3 +199,13 @@ func SpansOf(p *ring.Placement, host schema.UUID, by token.Partitioner) (out []S
 	}
 	return out
 }
+
+// PeerPort is the entry of Layout.Logins that tells whether the port for nodes bypasses the logins. A node that no other machine can reach
+// there, and that has neither a secret nor certificates, has no such entry.
+const PeerPort = "peer_port"
+
+// These are the values of PeerPort.
+const (
+	PortGuarded = "guarded"
+	PortOpen    = "open"
+)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/operations"
 )
 
 // This file keeps a restore from leaving data less protected than the backup or the cluster had them.
@@ -31,6 +32,9 @@ func (c *Cluster) logins() map[string]string {
 			return nil
 		}
 		maps.DeleteFunc(common, func(name, _ string) bool { return n.Logins[name] == "" })
+		if n.Logins[operations.PeerPort] == operations.PortOpen {
+			delete(common, operations.PeerPort)
+		}
 		if !strings.Contains(n.Logins[cidrAuthorizer], "ENFORCE") { // the other mode only logs
 			delete(common, cidrAuthorizer)
 		}
@@ -46,6 +50,11 @@ func (c *Cluster) isOpen() bool {
 
 // hasLogins reports whether all nodes are known to ask for a login.
 func (c *Cluster) hasLogins() bool { return c.logins()[authenticator] != "" }
+
+// hasOpenPeerPort reports whether other machines can bypass the logins of some node at its port for nodes.
+func (c *Cluster) hasOpenPeerPort() bool {
+	return slices.ContainsFunc(c.nodes, func(n *node) bool { return n.Logins[operations.PeerPort] == operations.PortOpen })
+}
 
 // checkProtections returns an error if the cluster would admit clients to the restored data that the backup's cluster has refused.
 func (r *restorer) checkProtections(ctx context.Context, whole *Manifest) error {
@@ -68,6 +77,9 @@ func (r *restorer) checkProtections(ctx context.Context, whole *Manifest) error 
 		if needed {
 			lacking = append(lacking, setting)
 		}
+	}
+	if whole.Logins[operations.PeerPort] == operations.PortGuarded && r.cluster.hasOpenPeerPort() {
+		lacking = append(lacking, "internode_secret_file or certificates for nodes")
 	}
 	if len(lacking) > 0 && now == nil {
 		return fmt.Errorf("the backup's cluster was protected by these settings, and a node of an older version does not tell whether it has them: %s. "+

@@ -3,12 +3,15 @@ package backup
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/internal/harness"
@@ -94,6 +97,30 @@ func TestRestoreNeedsTheProtectionsOfTheBackup(t *testing.T) {
 				r.must(r.restore(store, m, o))
 				r.expect(1, cql.One, "SELECT * FROM z.t")
 			})
+		})
+	}
+}
+
+// TestRestoreIntoOpenPeerPort changes what a node tells of its port, because a site listens only on loopback.
+func TestRestoreIntoOpenPeerPort(t *testing.T) {
+	harness.Tier2(t)
+	secret := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(secret, []byte(strings.Repeat("5a", 32)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, guard := range []string{"", "internode_secret_file: " + secret} {
+		harness.Bubble(t, func(t *testing.T) {
+			store, m := backUpRow(t, withLogins+guard)
+			r := startRig(t, 1, withLogins)
+			target := &restorer{cluster: r.connect(), store: store, manifest: m}
+			target.TempDir = t.TempDir()
+			r.must(target.checkProtections(harness.Context(t), m))
+			target.cluster.nodes[0].Logins[operations.PeerPort] = operations.PortOpen
+			if err := target.checkProtections(harness.Context(t), m); guard == "" {
+				r.must(err)
+			} else {
+				r.refuses(err, "internode_secret_file")
+			}
 		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/operations/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -166,4 +167,23 @@ func TestRestoredRingAsksItsRoles(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestRestoreKeepsThePeerPortGuarded restores a snapshot of a node that other machines can reach.
+func TestRestoreKeepsThePeerPortGuarded(t *testing.T) {
+	with := func(pairs ...string) settings {
+		return exposed(variables(append(pairs, "authenticator", "PasswordAuthenticator")...), func(*instance.Options) {})
+	}
+	guarded := with("internode_secret_file", secretFile(t))
+	harness.Bubble(t, func(t *testing.T) {
+		m := newMachine(t, 1)
+		m.start(m, guarded).must("cassandra", createAnn)
+		m.loseDisk()
+		for range 2 {
+			m.refuses(m, with(), "guarded its port for nodes")
+		}
+		m.start(m, guarded).loseDisk()
+		m.start(m, with("internode_secret_optional", "true")).loseDisk()
+		m.start(m, with()).must("ann", ping)
+	})
 }
