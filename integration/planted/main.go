@@ -213,8 +213,10 @@ func run(only string, seeds int, verbose bool) error {
 	for _, t := range chosen {
 		begun := time.Now()
 		out, by, err := t.run(b)
-		if err != nil {
-			return fmt.Errorf("%s: %w\n%s", t.name, err, out)
+		if err != nil { // a whole run takes hours, so the other trials still get their turn
+			fmt.Printf("BROKEN  %s: %v\n%s\n", t.name, err, out)
+			missed++
+			continue
 		}
 		verdict := "found"
 		if strings.Contains(out, timedOut) {
