@@ -112,8 +112,8 @@ func TestRestoreIntoOpenPeerPort(t *testing.T) {
 		harness.Bubble(t, func(t *testing.T) {
 			store, m := backUpRow(t, withLogins+guard)
 			r := startRig(t, 1, withLogins)
+			r.Run(r.conn, "ALTER ROLE cassandra WITH "+password(t, "rotated"))
 			target := &restorer{cluster: r.connect(), store: store, manifest: m}
-			target.TempDir = t.TempDir()
 			r.must(target.checkProtections(harness.Context(t), m))
 			target.cluster.nodes[0].Logins[operations.PeerPort] = operations.PortOpen
 			if err := target.checkProtections(harness.Context(t), m); guard == "" {
