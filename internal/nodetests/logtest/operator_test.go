@@ -172,10 +172,15 @@ func (w *world) use(i int) {
 		w.note("%d stops", i)
 		m.stop(immortal)
 		w.noteFlush(i)
-		if d.owed > 0 && m.features.archive && !m.features.encryption && d.last.keys[d.owed-1] == w.lastKey && !m.hasArchived(w.lastKey) {
-			w.t.Fatalf("the archive lacks the key %d", w.lastKey)
+		if d.owed > 0 && m.features.archive && !m.features.encryption && d.last.keys[d.owed-1] == w.lastKey && !w.hasArchived(w.lastKey) {
+			w.t.Fatalf("the archives lack the key %d", w.lastKey)
 		}
 	}
+}
+
+// hasArchived reports whether an archive has the row with a key. A copy need not archive again what its original has.
+func (w *world) hasArchived(key int) bool {
+	return slices.ContainsFunc(w.machines[:], func(m *machine) bool { return m.hasArchived(key) })
 }
 
 func (w *world) write(i int) {
