@@ -33,6 +33,8 @@ type Snapshot struct {
 	Freed, TablesFreed int64
 	// Held says that a backup is copying the snapshot.
 	Held bool
+	// Ranges is that of the Manifest.
+	Ranges string
 
 	dir   string
 	files []string // the data files that the manifest names; nil if it cannot be read
@@ -221,6 +223,7 @@ func (sn *Keeper) measure(s *Snapshot, live string) error {
 		s.Created = info.ModTime
 		return err
 	}
+	s.Ranges = m.Ranges
 	if s.files = m.Files; m.Created != nil {
 		s.Created = *m.Created
 	}

@@ -56,6 +56,8 @@ type Options struct {
 	Now, Expires time.Time
 	// CQL returns the statements that recreate a table; nil writes no schema file.
 	CQL func(*schema.Table) string
+	// Ranges, unless nil, returns the value of Manifest.Ranges.
+	Ranges func(*schema.Table) string
 	// Parcel, unless nil, returns extra bytes to include in the snapshot of a table, or nil if there are none. The bytes are wrapped in an
 	// additional SSTable, so that backup tools save them.
 	Parcel func(*schema.Table) ([]byte, error)
@@ -74,6 +76,8 @@ type Manifest struct {
 	// Flushed says whether the memtables were flushed for the snapshot. Cassandra lacks this field, so it is written only into the snapshots
 	// from which another cluster migrates this node's data.
 	Flushed *bool `json:"flushed,omitempty"`
+	// Ranges is a hash of the token ranges of which the node was a replica, or "" if they are not known. Cassandra lacks this field too.
+	Ranges string `json:"ranges,omitempty"`
 }
 
 // MigrationTagPrefix begins the tags that a live migration chooses for the snapshots of its origin.
@@ -267,6 +271,9 @@ func (sn *Keeper) makeSnapshot(ctx context.Context, dir string, o Options, t *sc
 	m.Created = &created
 	if strings.HasPrefix(path.Base(dir), MigrationTagPrefix) {
 		m.Flushed = new(!o.SkipFlush)
+	}
+	if o.Ranges != nil {
+		m.Ranges = o.Ranges(t)
 	}
 	if !o.Expires.IsZero() {
 		expires := o.Expires.UTC().Truncate(time.Millisecond)

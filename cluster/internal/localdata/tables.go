@@ -125,6 +125,7 @@ func (st *Store) SnapshotOptions(ttl time.Duration) snapshot.Options {
 	o := snapshot.Options{Now: st.opts.Clock.Latest(), CQL: func(t *schema.Table) string {
 		return schema.SnapshotCQL(st.opts.Cluster.Schema().Keyspaces.At(t.Keyspace), t)
 	}}
+	o.Ranges = func(t *schema.Table) string { return st.opts.Cluster.HashOwnRanges(t.Keyspace) }
 	if ttl > 0 {
 		o.Expires = o.Now.Add(ttl)
 	}

@@ -36,6 +36,15 @@ func (v *View) RangesMovedSince(before *State, keyspace string, ranges token.Ran
 	return ring.Differ(by, was, was.Other(), ranges) || ring.Differ(by, was, is, ranges) || ring.Differ(by, is, is.Other(), ranges)
 }
 
+// HashOwnRanges returns a hash of the token ranges of a user's keyspace of which this node is a replica. It is "" for other keyspaces.
+func (v *View) HashOwnRanges(keyspace string) string {
+	p := v.State().Placements.Of(keyspace)
+	if p == nil || schema.IsSystem(keyspace) {
+		return ""
+	}
+	return operations.HashSpans(operations.SpansOf(p, v.opts.Self.ID, v.opts.Partitioner))
+}
+
 // Joining reports whether the node has yet to take over its share of the data.
 func (v *View) Joining() bool { return StateOf(v.Metadata(), v.opts.Self.ID) == "JOINING" }
 

@@ -74,7 +74,7 @@ func (ops *Service) Import(ctx context.Context, i operations.Import, t *schema.T
 		o.Foreign = ops.opts.MoverData.Foreign(t)
 	}
 	if i.Snapshot != "" {
-		if i.Directories, err = ops.foldersToImport(t, i.Snapshot); err != nil {
+		if i.Directories, err = ops.foldersToImport(t, i); err != nil {
 			return r, err
 		}
 		o.Copy = true

@@ -12,7 +12,8 @@ import (
 
 // foldersToImport returns the folders of the snapshot that nodetool import --snapshot names. The snapshot may belong to a dropped table
 // that had the name of t.
-func (ops *Service) foldersToImport(t *schema.Table, tag string) ([]string, error) {
+func (ops *Service) foldersToImport(t *schema.Table, i operations.Import) ([]string, error) {
+	tag := i.Snapshot
 	found, err := ops.opts.Engine.Snapshots().Tagged(tag)
 	if err != nil {
 		return nil, err
@@ -23,7 +24,13 @@ func (ops *Service) foldersToImport(t *schema.Table, tag string) ([]string, erro
 		return nil, operations.Refused("This node has no snapshot %s of %s.%s. A TRUNCATE or DROP leaves none on a node that has no rows of the table, "+
 			"and one with a later time on a node that learns of it late", tag, t.Keyspace, t.Name)
 	case 1:
-		return ops.snapshotFolders(found[0].Dir()), nil
+		dirs, ranges := ops.snapshotFolders(found[0].Dir()), found[0].Ranges
+		if ranges != "" && !i.NoTokens && ranges != ops.opts.Cluster.HashOwnRanges(t.Keyspace) {
+			return nil, operations.Refused("The token ranges of this node have changed since the snapshot, so an import would leave replicas "+
+				"without their rows. Load the snapshot of each node instead, also of one that has left: helenus sstable load --nodes HOST %s. "+
+				"If only the replication factor has grown, you can also import with --no-tokens, and then repair the table", strings.Join(dirs, " "))
+		}
+		return dirs, nil
 	}
 	dirs := sliceutil.Map(found, func(s snapshot.Snapshot) string { return s.Dir() })
 	return nil, operations.Refused("Several tables of this name have a snapshot %s, so import the right folder on this node: %s", tag, strings.Join(dirs, ", "))

@@ -3,6 +3,7 @@ package guardtest
 import (
 	"fmt"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -53,6 +54,39 @@ func TestImportTakesSnapshotsOfOneStatement(t *testing.T) {
 						t.Fatalf("%d rows after the import of %s, want %d: %v\n%s", len(rows), tag, want, err, out)
 					}
 				}
+			})
+		})
+	}
+}
+
+// TestImportAfterChangeOfRing truncates a table, and changes its replicas before the import. No node has the rows of its new ranges.
+func TestImportAfterChangeOfRing(t *testing.T) {
+	const raise = " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}"
+	for name, v := range map[string]struct {
+		change  func(first, second *machine)
+		refused bool
+	}{
+		"more replicas":    {func(first, _ *machine) { first.must("", "ALTER KEYSPACE k"+raise) }, true},
+		"a node leaves":    {func(_, second *machine) { second.tool("decommission") }, true},
+		"another keyspace": {func(first, _ *machine) { first.must("", "ALTER KEYSPACE system_auth"+raise) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			harness.Bubble(t, func(t *testing.T) {
+				first, second := newMachine(t, 1), newMachine(t, 2)
+				second.start(first.start(first, settings{}), settings{})
+				first.must("", createKeyspace, "CREATE TABLE k.t (p int PRIMARY KEY)")
+				for p := range 50 {
+					first.must("", fmt.Sprintf("INSERT INTO k.t (p) VALUES (%d)", p))
+				}
+				first.must("", "TRUNCATE k.t")
+				v.change(first, second)
+				time.Sleep(time.Minute)
+				tag := regexp.MustCompile(`truncated-\d+-t\b`).FindString(first.tool("listsnapshots"))
+				out, code := site.ToolAt(harness.Context(t), first.host+":7199", "import", "--snapshot", tag, "k", "t")
+				if (code != 0) != v.refused || strings.Contains(out, "helenus sstable load") != v.refused {
+					t.Fatalf("the import ends with %d: %s", code, out)
+				}
+				first.tool("import", "--no-tokens", "--snapshot", tag, "k", "t")
 			})
 		})
 	}
