@@ -71,7 +71,7 @@ func New(o Options) *Manager {
 	m.identities = newCache(o.Caches[auth.CredentialsCache], m.wake, m.readIdentity)
 	m.networks = newCache(auth.CachePolicy{Validity: 2 * o.CIDRRefresh, UpdateInterval: o.CIDRRefresh, MaxEntries: 1, ActiveUpdate: true}, m.wake, m.readNetworks)
 	m.own = own{
-		readLevel: o.ReadLevel, writeLevel: o.WriteLevel,
+		readLevel: o.ReadLevel, writeLevel: o.WriteLevel, changed: o.Changed,
 		w: o.Backend, modifier: exec.NewModifier(o.Backend, exec.BatchLimits{}, exec.OverflowReject), plans: map[string]*ownPlan{},
 		env: planner.Env{Partitioner: o.Partitioner, Functions: exec.FunctionEnv(o.Backend), Version: cql.V5},
 	}

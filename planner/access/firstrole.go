@@ -139,7 +139,6 @@ func (m *Manager) ResetPassword(ctx context.Context, name, hash string) error {
 	case !r.CanLogin:
 		return cql.Invalidf("%s is not permitted to log in, so a password would not help", name)
 	}
-	defer m.noteChange()
 	defer m.Forget()
 	return m.overwriteHash(ctx, []byte(name), []byte(hash))
 }

@@ -23,6 +23,8 @@ type own struct {
 	env      planner.Env
 
 	readLevel, writeLevel cql.Consistency
+	// changed is Options.Changed.
+	changed func()
 
 	mu    sync.Mutex // guards plans
 	plans map[string]*ownPlan
@@ -51,6 +53,9 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 		env.Values = append(env.Values, planner.Value{Bytes: v, Unset: len(v) > 0 && &v[0] == &unset[0]})
 	}
 	if m, ok := p.plan.Body.(*planner.ModificationPlan); ok {
+		if o.changed != nil {
+			defer o.changed()
+		}
 		return nil, anywhere(o.writeLevel, func(cl cql.Consistency) error {
 			opts.Consistency = cl
 			_, err := o.modifier.Modify(ctx, m, &env, &opts, nil)

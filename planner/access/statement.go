@@ -33,7 +33,6 @@ func (m *Manager) Run(ctx context.Context, user string, p *planner.AccessPlan, s
 	if c.rights, err = m.rightsOf(ctx, user); err != nil {
 		return exec.Result{}, unreadable(err)
 	}
-	defer m.noteChange()
 	var warnings []string
 	switch st := p.Statement.(type) {
 	case *ast.Role:
@@ -61,12 +60,6 @@ func (m *Manager) Run(ctx context.Context, user string, p *planner.AccessPlan, s
 		err = c.listPermissions(st, p, sink)
 	}
 	return exec.Result{Warnings: warnings}, err
-}
-
-func (m *Manager) noteChange() {
-	if m.o.Changed != nil {
-		m.o.Changed()
-	}
 }
 
 // This method returns an error if the logged-in user lacks the permission p on a role. Source: AuthorizationStatement.checkPermission.

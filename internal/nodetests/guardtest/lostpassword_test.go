@@ -60,6 +60,26 @@ func TestEmptiedLogKeepsRoles(t *testing.T) {
 	})
 }
 
+// TestEmptiedLogKeepsChangesWithoutStatements has changes of system_auth that no statement about roles makes.
+func TestEmptiedLogKeepsChangesWithoutStatements(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		m, logins := newMachine(t, 1), variables("authenticator", "PasswordAuthenticator", "authorizer", "CassandraAuthorizer")
+		crash := func() *machine {
+			time.Sleep(time.Second)
+			m.kill()
+			m.emptyLog()
+			return m.start(m, logins)
+		}
+		const root = "cassandra:first"
+		m.start(m, variables("superuser_password", "first"))
+		crash().must(root, createAnn, createKeyspace, "CREATE TABLE k.t (p int PRIMARY KEY)", "GRANT SELECT ON k.t TO ann")
+		crash().must(root, "DROP TABLE k.t")
+		if rows := crash().must(root, "SELECT resource FROM system_auth.role_permissions WHERE role = 'ann'"); len(rows) > 0 {
+			t.Errorf("the role has %q again", rows)
+		}
+	})
+}
+
 // TestMemberTakesLoginsOfOthers restarts a node of a ring without settings, after it has run without logins.
 func TestMemberTakesLoginsOfOthers(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {

@@ -130,12 +130,12 @@ func TestKeptLoginsOutlastEncryption(t *testing.T) {
 	})
 }
 
-// TestKeptLoginsNeedARole loses the only role together with the commit log. The default account must not appear unasked in its place.
+// TestKeptLoginsNeedARole loses the only role. The default account must not appear unasked in its place.
 func TestKeptLoginsNeedARole(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		m, password := newMachine(t, 1), variables("superuser_password", "a long secret")
-		m.start(m, password).kill()
-		m.emptyLog()
+		m.start(m, password).must("cassandra:a long secret", "TRUNCATE system_auth.roles")
+		m.stop()
 		for range 2 {
 			m.refuses(m, settings{}, "HELENUS_SUPERUSER_PASSWORD")
 		}
