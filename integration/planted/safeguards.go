@@ -25,7 +25,7 @@ var safeguards = []safeguard{
 		{"storage/engine.go", "\t\tdir = path.Clean(dir)\n", "\t\t_ = dir\n"},
 		{"storage/folder/folder.go", "\tif f.OfIndex {\n\t\tabove =", "\tfor d := f.Dir; d != f.root.Dir; {\n\t\td = path.Dir(d)\n\t}\n\tif f.OfIndex {\n\t\tabove ="},
 	}},
-	{"week: DROP deletes the files although its snapshot has failed", "flush,noinodes", "alone:19 flush:19 noinodes:1", []edit{
+	{"week: DROP deletes the files although its snapshot has failed", "flush,noinodes", "alone:19 flush:19 noinodes:3", []edit{
 		{"storage/hooks.go", "\t\t\t\tf.Keep()", "\t\t\t\t_ = f"},
 	}},
 	{"week: a backup takes a keyspace's name from its folder", "restore", "alone:3 restore:3", []edit{
