@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"log/slog"
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -85,6 +87,40 @@ func (r *stagedRestore) left() (files []string) {
 		}
 	}
 	return files
+}
+
+func TestRestoreWithoutRoomLeavesNoFiles(t *testing.T) {
+	r := newStagedRestore(t, func(mem *vfs.Mem) vfs.FS { return mem })
+	r.send()
+	if err := r.area().Put("nb-2-big-Data.db", math.MaxInt64, bytes.NewReader(nil)); err == nil || len(r.left()) > 0 {
+		t.Fatalf("%v, and %q are left", err, r.left())
+	}
+	r.send()
+	r.must(r.area().Import(t.Context(), func() error { return nil }))
+}
+
+// TestRestoreBesideDamagedCopy restores an SSTable three times. Only the damage of the live one makes the table take it again.
+func TestRestoreBesideDamagedCopy(t *testing.T) {
+	r := newStagedRestore(t, func(mem *vfs.Mem) vfs.FS { return mem })
+	dir, _ := r.e.Dir(r.table.ID)
+	restore := func(want int) []sstable.Descriptor {
+		r.send()
+		r.must(r.area().Import(t.Context(), func() error { return nil }))
+		r.must(r.area().End(t.Context()))
+		live, err := sstable.List(r.mem, dir)
+		if err != nil || len(live) != want {
+			t.Fatalf("the table has %v, want %d SSTables: %v", live, want, err)
+		}
+		return live
+	}
+	restore(1)
+	data := path.Join(dir, restore(1)[0].File(sstable.CompData))
+	content, err := vfs.ReadFile(r.mem, data, 1<<20)
+	r.must(err)
+	content[len(content)/2]++
+	r.must(errors.Join(r.e.Close(), vfs.WriteFile(r.mem, data, content)))
+	r.e, _ = mustOpen(t, "/d", Options{FS: r.mem}, r.table)
+	restore(2)
 }
 
 // TestAbandonedRestore checks that an interrupted restore accepts its own rows in the table and no others, and that its files go away.

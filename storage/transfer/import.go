@@ -77,7 +77,7 @@ func (tr *Service) importFolder(ctx context.Context, st *table.Store, dir string
 	}
 	found, err := folder.FindSSTables(fsys, dir)
 	if err == nil && o.Again {
-		found, err = tr.withoutLive(st, dir, found)
+		found, err = tr.withoutLive(ctx, st, dir, found)
 	}
 	if err != nil || len(found) == 0 {
 		return 0, err
@@ -103,29 +103,31 @@ func (tr *Service) ownerOf(dir string) *schema.Table {
 	return nil
 }
 
-// withoutLive returns the given SSTables, except those whose content is already live in the store.
-func (tr *Service) withoutLive(st *table.Store, dir string, found []sstable.Descriptor) ([]sstable.Descriptor, error) {
+// withoutLive returns the given SSTables, except those whose content is already live in the store, and can be read there.
+func (tr *Service) withoutLive(ctx context.Context, st *table.Store, dir string, found []sstable.Descriptor) ([]sstable.Descriptor, error) {
 	v := st.Acquire()
 	defer v.Release()
-	known := map[string]bool{}
+	known := map[string][]*table.File{}
 	for _, f := range v.Files() {
 		print, err := folder.Fingerprint(tr.root.FS, f.Dir(), f.Descriptor())
 		if err != nil {
 			return nil, err
 		}
-		known[print] = true
+		known[print] = append(known[print], f)
 	}
+	// Damage leaves the fingerprint as it was.
+	isIntact := func(f *table.File) bool { return f.Reader().VerifyUntil(ctx.Err) == nil }
 	var fresh []sstable.Descriptor
 	for _, d := range found {
 		print, err := folder.Fingerprint(tr.root.FS, dir, d)
 		if err != nil {
 			return nil, err
 		}
-		if print == "" || !known[print] {
+		if print == "" || !slices.ContainsFunc(known[print], isIntact) {
 			fresh = append(fresh, d)
 		}
 	}
-	return fresh, nil
+	return fresh, ctx.Err()
 }
 
 // take checks the SSTables that were found in a folder, and makes them live.

@@ -142,7 +142,7 @@ func (s *Staging) noteNewest() error {
 }
 
 // ErrDiscarded says that the files of an attempt are gone.
-var ErrDiscarded = errors.New("the table was truncated, dropped or restored by somebody else meanwhile")
+var ErrDiscarded = errors.New("the table was truncated, dropped or restored by somebody else meanwhile, or the disk had no room")
 
 // inTurn runs a step while no other import works on the table.
 func (s *Staging) inTurn(ctx context.Context, step func() error) error {
@@ -183,7 +183,8 @@ func (s *Staging) put(name string, size int64, r io.Reader) error {
 	}
 	fsys := s.service.root.FS
 	if room, _, err := s.service.host.Room(s.dir); err == nil && room < size {
-		return fmt.Errorf("%s needs %d bytes, but the disk has only %d free", name, size, room)
+		s.giveRoomBack()
+		return fmt.Errorf("%s needs %d bytes, but the disk has only %d free. The restore's files for this table are removed", name, size, room)
 	}
 	partial := path.Join(s.dir, name+partialMark+rand.Text())
 	f, err := fsys.Create(partial)
@@ -197,6 +198,14 @@ func (s *Staging) put(name string, size int64, r io.Reader) error {
 		return errors.Join(err, fsys.Remove(partial))
 	}
 	return errors.Join(fsys.Rename(partial, path.Join(s.dir, name)), fsys.SyncDir(s.dir))
+}
+
+// giveRoomBack removes the received files of an attempt that does not fit. The node would otherwise refuse all writes until they expire.
+func (s *Staging) giveRoomBack() {
+	if end, free := s.service.imports.TryTake(s.store.ID); free {
+		defer end()
+		_ = removeReceived(s.service.root.FS, s.dir) // the caller reports the lack of room, and what stays expires
+	}
 }
 
 // Import verifies the SSTables, makes them live, and finally calls the callback "then". Import can be repeated after an error or a crash.

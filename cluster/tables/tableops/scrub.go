@@ -114,7 +114,8 @@ func (ops *Service) harm(t *schema.Table, found []compaction.Damage) string {
 				"To give them up, run nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
 		case d.Revives && t.View == nil:
 			return fmt.Sprintf("the damaged SSTable %s of %s.%s holds deletions or TTLs, so deleted rows could come back "+
-				"from older SSTables. Restore the table from a backup, or accept that with nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
+				"from older SSTables. Restore the table from a backup with --merge, if you have one. Then give the damage up with "+
+				"nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
 		}
 	}
 	return ""
