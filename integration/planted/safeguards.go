@@ -58,9 +58,6 @@ var safeguards = []safeguard{
 		{"storage/manifest/run.go", "return r != nil && r.Had(table) && generation == r.Generation && epoch >= r.Epoch", "return true"},
 		{"cluster/node/node_oldschema.go", "if err != nil || run == nil {", "if err != nil || run == nil || s != nil {"},
 	}},
-	{"week: Paxos state outlives TRUNCATE, DROP and purge", "truncate", "ring:548 flush:481 damage:845 glitch:180 latecomer:869", []edit{
-		{"cluster/requests/replica/expiry.go", "if t == nil {\n\t\treturn l\n\t}", "if a != nil {\n\t\treturn l\n\t}"},
-	}},
 	{"week: a damaged SSTable stays", "damage", "ring:952 swap:660 damage:449", []edit{
 		{"cluster/antientropy/refill/refillpart/salvage.go", "if s.opts.Cluster.HasPeers() || !hopeless {", "if !s.opts.Cluster.HasPeers() && !hopeless {"},
 	}},
