@@ -27,7 +27,8 @@ func (r *ttlRecord) noteFile(f *File) {
 	s := &f.reader.Statistics().Stats
 	// A write does not count a view's expired marker as an expiring value, so no record is saved for it.
 	expiring := s.MaxTTL > 0 && s.MaxTTL != row.ExpiredTTL
-	if r.note(s.MaxTTL, expiring); s.MaxLocal == row.NoLocal {
+	r.note(s.MaxTTL, expiring)
+	if s.MaxLocal == row.NoLocal {
 		r.note(row.Forever, false)
 	}
 }

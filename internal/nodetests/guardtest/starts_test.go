@@ -104,7 +104,8 @@ func TestDeletedRecord(t *testing.T) {
 			must(t, m.stop().disk.Remove(smallfile.Protections.Path("data")))
 			return m
 		}
-		if m.start(m, settings{}); !forget().start(m, settings{}).isOpen() {
+		m.start(m, settings{})
+		if !forget().start(m, settings{}).isOpen() {
 			t.Fatal("a node without roles has logins")
 		}
 		m.stop().start(m, variables("superuser_password", "ann", "superuser_name", "ann")).must("ann", ping)
