@@ -155,16 +155,19 @@ func TestPairs(t *testing.T) {
 	if !whole {
 		for _, c := range sample {
 			long, s := named(c.long), stages[named(c.long).on]()
-			t.Run(c.long+"/"+c.second+"/"+c.at, func(t *testing.T) {
-				t.Parallel()
-				what, crossed := strings.CutSuffix(c.at, crossedMark)
-				for range 20 { // work in the background can take the removal of a file off an operation
-					if s.open(t, long, named(c.second)).overlap(long, named(c.second), pause{what, 1, crossed}, surelyStuck) {
-						return
+			// The history keeps files in a table's folder, which hides some of these races.
+			for _, window := range []string{windowOff, windowOn} {
+				t.Run(c.long+"/"+c.second+"/"+c.at+"/"+window, func(t *testing.T) {
+					t.Parallel()
+					what, crossed := strings.CutSuffix(c.at, crossedMark)
+					for range 20 { // work in the background can take the removal of a file off an operation
+						if s.openWith(t, window, long, named(c.second)).overlap(long, named(c.second), pause{what, 1, crossed}, surelyStuck) {
+							return
+						}
 					}
-				}
-				t.Error("the operation has no such step")
-			})
+					t.Error("the operation has no such step")
+				})
+			}
 		}
 		return
 	}

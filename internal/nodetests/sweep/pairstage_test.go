@@ -151,11 +151,16 @@ func (s *stage) newPlay(t *testing.T, nodes int) *play {
 
 // open starts nodes on copies of the stage's files, and prepares some operations. In half of the cases, a sync fails first.
 func (s *stage) open(t *testing.T, pairOperations ...*operation) *play {
+	return s.openWith(t, windowOf(t.Name()), pairOperations...)
+}
+
+// openWith is open with a given undo_window.
+func (s *stage) openWith(t *testing.T, window string, pairOperations ...*operation) *play {
 	p := s.newPlay(t, len(s.disks))
 	for i, n := range p.nodes {
 		n.disk = s.disks[i].KillClone()
 	}
-	p.drawWindow(t.Name())
+	p.useWindow(window)
 	p.start()
 	p.failedSync = inHalf(t.Name(), "sync")
 	if p.failedSync {
