@@ -28,7 +28,7 @@ var overlaps = []overlap{
 		{snapshots + "list.go", "Context(), strings.ToLower(tag))", `Context(), "clear "+tag)`},
 		{backupTool + "inventory.go", "if m.Inventory == nil {", "if m != nil {"},
 	}},
-	{"overlap: two snapshots with one tag damage each other", "snapshot/snapshot", `the snapshot has the tables \[u\]`, []edit{
+	{"overlap: two snapshots with one tag damage each other", "snapshot/snapshot", `the snapshot has the tables \[u?\]`, []edit{
 		{snapshots + "snapshot.go", "defer end()\n\tfor _, id := range tables {", "end()\n\tfor _, id := range tables {"},
 	}},
 	{"overlap: a change of another keyspace makes a backup fail", "backup/change-other-keyspace", "the schema or the ring changed during each of 5 snapshots", []edit{

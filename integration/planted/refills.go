@@ -13,6 +13,9 @@ const (
 var refillBugs = []bug{
 	{"refill: a purge leaves no mark", "cluster/node/node_engine.go", "refillpart.NotePurge(n.life, n.events, t, timestamp)", "nil", nodes, promise},
 	{"refill: an SSTable that is dropped unread leaves no mark", "storage/compaction/run.go", "t.purged = max(t.purged, x.MaxTimestamp)", "_ = x", "./storage", "TestPurgeIsAnnounced"},
+	{"refill: the rows of a damaged SSTable are not fetched", refill + "refillpart/salvage.go", "if !s.opts.Cluster.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil", nodes, "TestDamageIsRepaired"},
+	{"refill: a node that joined with a slow clock repeats an old TRUNCATE", "cluster/antientropy/tableevents/records.go",
+		"if m.Epoch == 0 || firstStart.Epoch == 0 {", "if true {", nodes, "TestJoinerWithSlowClock"},
 	{"refill: a power cut takes the mark", marks, "g.Engine.Sync())", "nil)", nodes, promise},
 	{"refill: old imported tombstones leave no mark", "storage/pins.go", "purged = max(purged, t.MaxTimestamp)", "", nodes, promise},
 	{"refill: an upgrade leaves no mark", "cluster/node/node_engine.go", "err = n.Refills.TakeOver()", "", nodes, promise},

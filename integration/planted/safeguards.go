@@ -61,12 +61,6 @@ var safeguards = []safeguard{
 	{"week: a damaged SSTable stays", "damage", "ring:952 swap:660 damage:449", []edit{
 		{"cluster/antientropy/refill/refillpart/salvage.go", "if s.opts.Cluster.HasPeers() || !hopeless {", "if !s.opts.Cluster.HasPeers() && !hopeless {"},
 	}},
-	{"week: the rows of a damaged SSTable are not fetched", "damage", "ring:670 stop:573 damage:665", []edit{
-		{"cluster/antientropy/refill/refillpart/salvage.go", "if !s.opts.Cluster.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"},
-	}},
-	{"week: a node that joined with a slow clock repeats an old TRUNCATE", "latecomer", "ring:625 kill:509 replace:315 latecomer:406", []edit{
-		{"cluster/antientropy/tableevents/records.go", "if m.Epoch == 0 || firstStart.Epoch == 0 {", "if true {"},
-	}},
 	{"week: view updates after a step back count as truncated", "glitch", "skewring:682 powercut:214 purge:485 glitch:729", []edit{
 		{"cluster/peers/clock/clock.go", "count := advance(&c.count, r.count)", "count := r.wall"},
 	}},
