@@ -16,7 +16,6 @@ import (
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/planner/access"
-	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/undo"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -32,8 +31,6 @@ type admission struct {
 	node    *node.Options
 	// peerPort is the value of operations.PeerPort, or "".
 	peerPort string
-	// told says that members or a snapshot have told their logins during this start.
-	told bool
 	// logins holds cfg.LoginSettings for the goroutine that answers other nodes.
 	logins atomic.Pointer[map[string]string]
 }
@@ -105,8 +102,7 @@ func (a *admission) inherit(members []map[string]string) error {
 	if err != nil {
 		return ConfigError{err}
 	}
-	a.told = len(members) > 0
-	a.cfg.Protections.Untold = !a.told && a.cfg.LoginsUnnamed()
+	a.cfg.Protections.Untold = len(members) == 0 && a.cfg.LoginsUnnamed()
 	if a.announce(lines); len(lines) == 0 && !a.cfg.Protections.Untold {
 		return nil
 	}
@@ -162,40 +158,14 @@ func (a *admission) finish(ctx context.Context, n *node.Node, beforeWait func() 
 
 // followOthers turns logins on if all running members have them, so that a start without logins does not leave one node open for good.
 func (a *admission) followOthers(ctx context.Context, n *node.Node) error {
-	if a.cfg.Protections.IsRevoked("authenticator") {
+	if a.cfg.Protections.IsRevoked("authenticator") || !n.HasPeers() {
 		return nil
 	}
-	if n.HasPeers() {
-		members, err := n.LoginsOfOthers(ctx)
-		if err != nil {
-			return err
-		}
-		if len(members) > 0 {
-			return a.inherit(members)
-		}
+	members, err := n.LoginsOfOthers(ctx)
+	if err != nil || len(members) == 0 {
+		return err
 	}
-	return a.followRoles(ctx, n)
-}
-
-// followRoles turns logins on if the node has no record of its protections, and its roles show that it had logins.
-func (a *admission) followRoles(ctx context.Context, n *node.Node) error {
-	if a.told || a.node.Dir == "" || vfs.Exists(a.node.FS, smallfile.Protections.Path(a.node.Dir)) {
-		return nil
-	}
-	past, err := pastLogins(ctx, n)
-	if errors.Is(err, access.ErrPastUnknown) {
-		return ConfigError{fmt.Errorf("%w: %w. Give the node its authenticator and authorizers, or HELENUS_AUTHENTICATOR=AllowAllAuthenticator",
-			config.ErrNoRecord, err)}
-	}
-	if past == nil { // earlier versions have no record without protections, and such a node must not wait for the replicas of the roles
-		return nil
-	}
-	return a.inherit([]map[string]string{past})
-}
-
-// pastLogins returns the settings for logins that the stored roles show.
-func pastLogins(ctx context.Context, n *node.Node) (map[string]string, error) {
-	return access.New(access.Options{Backend: n.Backend(), Partitioner: n.Partitioner()}).PastSettings(ctx)
+	return a.inherit(members)
 }
 
 // askForLogins returns the settings of the members that serve clients, or else those that the stored roles show.
@@ -203,7 +173,7 @@ func askForLogins(ctx context.Context, n *node.Node) ([]map[string]string, error
 	if members := n.Inspector.SettingsOfOthers(ctx); len(members) > 0 {
 		return members, nil
 	}
-	past, err := pastLogins(ctx, n)
+	past, err := access.New(access.Options{Backend: n.Backend(), Partitioner: n.Partitioner()}).PastSettings(ctx)
 	return []map[string]string{past}, err
 }
 

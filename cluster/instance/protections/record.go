@@ -58,7 +58,7 @@ func load(fsys vfs.FS, dir string) (record, error) {
 }
 
 // Remember records the protections that are on. The map has the value of each one that must outlast its settings, or "" in place of a
-// value that must not be stored. Remember writes only if something has changed, or if the file is missing.
+// value that must not be stored. Remember writes only if something has changed.
 func (g *Given) Remember(fsys vfs.FS, dir string, lasting map[string]string) error {
 	if dir == "" {
 		return nil
@@ -78,9 +78,7 @@ func (g *Given) Remember(fsys vfs.FS, dir string, lasting map[string]string) err
 	if g.Untold {
 		now.entries[untoldEntry] = Entry{}
 	}
-	before, err := load(fsys, dir)
-	unchanged := err == nil && slices.Equal(before.names, now.names) && maps.Equal(before.entries, now.entries)
-	if unchanged && vfs.Exists(fsys, smallfile.Protections.Path(dir)) {
+	if before, err := load(fsys, dir); err == nil && slices.Equal(before.names, now.names) && maps.Equal(before.entries, now.entries) {
 		return nil
 	}
 	text, err := now.encode()

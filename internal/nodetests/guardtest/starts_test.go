@@ -96,29 +96,6 @@ func TestDamagedRecord(t *testing.T) {
 	})
 }
 
-// TestDeletedRecord starts a node without settings and without its record. The roles show that it had logins.
-func TestDeletedRecord(t *testing.T) {
-	harness.Bubble(t, func(t *testing.T) {
-		m := newMachine(t, 1)
-		forget := func() *machine {
-			must(t, m.stop().disk.Remove(smallfile.Protections.Path("data")))
-			return m
-		}
-		m.start(m, settings{})
-		if !forget().start(m, settings{}).isOpen() {
-			t.Fatal("a node without roles has logins")
-		}
-		m.stop().start(m, variables("superuser_password", "ann", "superuser_name", "ann")).must("ann", ping)
-		if forget().start(m, settings{}).isOpen() {
-			t.Fatal("the logins are off")
-		}
-		forget().start(m, variables("authenticator", "AllowAllAuthenticator"))
-		if !m.stop().start(m, settings{}).isOpen() {
-			t.Error("the roles have turned the logins on again")
-		}
-	})
-}
-
 func TestKeptLoginsOutlastEncryption(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		m, keys := newMachine(t, 1), variables("encryption_at_rest", "{keys: [{file: "+secretFile(t)+"}]}")
