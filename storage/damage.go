@@ -89,6 +89,9 @@ func (e *Engine) Salvage(ctx context.Context, id schema.UUID) error {
 		if err := e.salvageStore(ctx, st); err != nil {
 			return err
 		}
+		if err := e.RebuildClassicIndexes(ctx, id); err != nil {
+			return err
+		}
 	}
 	indexes := st.Current().Indexes
 	for i, x := range indexes {

@@ -113,6 +113,20 @@ func (e *Engine) RebuildIndex(ctx context.Context, id schema.UUID, name string) 
 	return err
 }
 
+// RebuildClassicIndexes must follow the loss of an SSTable. Older values then count again, whose entries may have been removed as stale.
+func (e *Engine) RebuildClassicIndexes(ctx context.Context, id schema.UUID) (err error) {
+	st := e.tables.Get(id)
+	if st == nil {
+		return ErrUnknownTable
+	}
+	for _, x := range st.Current().Indexes {
+		if failed := e.RebuildIndex(ctx, id, x.Definition.Name); !errors.Is(failed, ErrUnknownTable) { // an index may be dropped meanwhile
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
 // PruneIndexes removes the entries of deleted, expired and overwritten values from a table's classic indexes. An entry stays as long as
 // the table stores its expired value.
 func (e *Engine) PruneIndexes(ctx context.Context, id schema.UUID) error {

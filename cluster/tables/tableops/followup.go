@@ -51,7 +51,7 @@ var followUps = map[cause][]step{
 	logReplayed: {distrustRows, checkViews},
 	// In a ring, the refill fetches lost rows from the other replicas.
 	scrubbed:      {checkViews},
-	damageLeftOut: {renewViewsIfAlone, checkViews},
+	damageLeftOut: {rebuildIndexes, renewViewsIfAlone, checkViews},
 	foundChanged:  {checkViews},
 	restarted:     {checkUncheckedViews, dropForeignRows, repairLater},
 }
@@ -70,6 +70,9 @@ var (
 	dropForeignRows = step{"drop foreign rows", (*Service).dropForeign}
 	refillViews     = step{"refill views", func(ops *Service, ctx context.Context, t *schema.Table) (string, error) {
 		return "", ops.opts.Views.RefillViews(ctx, t)
+	}}
+	rebuildIndexes = step{"rebuild indexes", func(ops *Service, ctx context.Context, t *schema.Table) (string, error) {
+		return "", ops.opts.Engine.RebuildClassicIndexes(ctx, t.ID)
 	}}
 	renewViewsIfAlone = step{"renew views", func(ops *Service, _ context.Context, t *schema.Table) (string, error) {
 		if ops.opts.Cluster.HasPeers() {
