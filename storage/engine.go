@@ -102,6 +102,8 @@ type Engine struct {
 	compactions *compaction.Manager
 	arrivals    *arrivals.Tracker
 	counterIDs  *counterid.Keeper
+	// copiedIn lists the tables into whose folders Replay has found SSTables copied. It is empty after the restore of a whole node.
+	copiedIn []*schema.Table
 
 	ready       atomic.Bool   // Replay has finished
 	taking      atomic.Bool   // writes are accepted: from the end of Replay until Drain

@@ -42,6 +42,7 @@ func restoreTarget(ctx context.Context, e *Engine, events archive.Events) archiv
 		FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Tables: e.Tables(), Apply: e.applyMakingRoom, Flush: e.Flush,
 		Admit: e.hooks.Load().admit, AcceptGaps: e.opts.RestoreDespiteGaps,
 		Events: events, Snapshot: e.opts.RestoredFrom, OwnLog: e.log.Identity(), Newest: e.MaxTimestamp,
+		CopiedIn: func(id schema.UUID) bool { return hasTable(e.copiedIn, id) },
 		Truncate: func(id schema.UUID) error { return e.Truncate(id, nil) },
 	}
 	if e.archiver != nil { // the restore would take a segment that is still being copied into the same archive for a damaged one

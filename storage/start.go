@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"slices"
+
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/event"
 	"github.com/helenusdb/helenus/internal/sliceutil"
@@ -109,6 +111,9 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 	}
 	if err := e.transfers.Adopt(&stats.Adoption, e.hooks.Load().admit); err != nil {
 		return stats, err
+	}
+	if !e.opts.Restored {
+		e.copiedIn = slices.Concat(stats.Taken, stats.ToRefresh)
 	}
 	for st := range e.tables.All().Values() {
 		e.indexer.Check(st)

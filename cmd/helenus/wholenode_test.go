@@ -162,3 +162,52 @@ func TestLastWritesAreArchived(t *testing.T) {
 	m.expect("from the archive", "SELECT c FROM ks.t", 1, 2)
 	m.stop(t)
 }
+
+// TestRestoresAroundTruncate restores a table with a view from the archive, to times before and after a TRUNCATE.
+func TestRestoresAroundTruncate(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
+	m, archive, saved := newMachine(t), t.TempDir(), t.TempDir()
+	settings, err := os.ReadFile(m.path("cassandra.yaml"))
+	must(t, err)
+	must(t, os.WriteFile(m.path("cassandra.yaml"), append(settings, "\nmaterialized_views_enabled: true\n"...), 0o600))
+	configure := func(text string) {
+		must(t, os.WriteFile(m.path("commitlog_archiving.properties"), []byte("archive_command=/bin/cp %path "+archive+"/%name\n"+text), 0o600))
+	}
+	now := func() string {
+		time.Sleep(time.Second) // the updates of a view tell their time only in seconds
+		return "restore_directories=" + archive + "\nrestore_point_in_time=" + time.Now().UTC().Format("2006:01:02 15:04:05.000000")
+	}
+	restore := func(when, point string, want int) {
+		configure(point)
+		m.up()
+		m.expect(when, "SELECT c FROM ks.t", want)
+		harness.Await(t, "the view is built", func() bool { return len(m.rows("SELECT view_name FROM system.built_views")) > 0 })
+		m.expect(when, "SELECT c FROM ks.m", want)
+		m.stop(t)
+	}
+	configure("")
+	m.up(append(firstRow, "CREATE MATERIALIZED VIEW ks.m AS SELECT * FROM ks.t WHERE k IS NOT NULL AND c IS NOT NULL PRIMARY KEY (c, k)")...)
+	m.tool("snapshot -t s")
+	before := now()
+	m.run("TRUNCATE ks.t", "INSERT INTO ks.t (k, c) VALUES (1, 2)")
+	after := now()
+	m.stop(t)
+	must(t, os.CopyFS(saved, os.DirFS(m.data)))
+
+	table, err := filepath.Glob(m.data + "/ks/t-*")
+	must(t, err)
+	for _, name := range m.files("nb-*") {
+		must(t, os.Remove(name))
+	}
+	files, err := filepath.Glob(table[0] + "/snapshots/s/nb-*")
+	must(t, err)
+	for _, name := range files {
+		must(t, os.Link(name, filepath.Join(table[0], filepath.Base(name))))
+	}
+	restore("the snapshot of the table", after, 2)
+	m.putBack(saved, "")
+	restore("the whole node, before the TRUNCATE", before, 1)
+	m.putBack(saved, "")
+	restore("the whole node, after the TRUNCATE", after, 2)
+}

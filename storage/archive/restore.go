@@ -41,6 +41,8 @@ type Target struct {
 	Snapshot *Position
 	// OwnLog is the identity of the engine's commit log.
 	OwnLog uint32
+	// CopiedIn reports whether an operator has put back the SSTables of a table, but not the node's record of events.
+	CopiedIn func(schema.UUID) bool
 	// Newest returns the greatest timestamp in a table.
 	Newest   func(schema.UUID) int64
 	Truncate func(schema.UUID) error

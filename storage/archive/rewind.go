@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // placeSnapshot tells the timeline which records the restored snapshot has. A snapshot that does not lead to the goal says nothing about it.
@@ -32,13 +34,14 @@ func (r *restore) placeSnapshot() {
 }
 
 // Rewind does the first step of Restore ahead of it: it repeats the truncations that the node's data lack. A node calls it before it builds
-// views or answers its peers, which would copy the truncated rows. Rewind leaves it to Restore to report what is wrong with the archive.
+// views or answers its peers, which would copy the truncated rows. It also notes the fork, so that a later restore counts those copies,
+// which have old timestamps, among the writes of this branch. Rewind leaves it to Restore to report what is wrong with the archive.
 func Rewind(ctx context.Context, to Target, goal Point, segments iter.Seq2[string, error]) error {
 	quiet := to
 	quiet.Log = slog.New(slog.DiscardHandler)
-	if r, err := newRestore(quiet, goal); err == nil && !r.repeated && r.verify(ctx, segments) == nil {
+	if r, err := newRestore(quiet, goal); err == nil && !r.repeated && r.verify(ctx, segments) == nil && len(r.places) > 0 {
 		r.to = to
-		return r.repeatEmptyings()
+		return vfs.InOrder(r.repeatEmptyings, r.noteFork)
 	}
 	return nil
 }
@@ -79,8 +82,12 @@ func (r *restore) missedEmptying(table schema.UUID) (last Emptying, missed bool)
 			last, at = e.event, e.place
 		}
 	}
-	if last.At == 0 || r.line.inSnapshot(at, table) || r.to.Events.Knows(last) {
+	if last.At == 0 || r.line.inSnapshot(at, table) {
 		return last, false
+	}
+	if r.to.Events.Knows(last) { // the record says nothing about files that were put back since
+		newest := r.to.Newest(table)
+		return last, r.to.CopiedIn(table) && newest != row.NoTimestamp && newest <= last.At
 	}
 	if start, known := r.line.starts[table]; known && r.line.before(start, at) {
 		return last, true
@@ -105,6 +112,9 @@ func (r *restore) repeat(e Emptying, t *schema.Table) error {
 		slog.String("table", t.Keyspace+"."+t.Name), slog.Time("at", time.UnixMicro(e.At).UTC()))
 	if err := r.to.Truncate(t.ID); err != nil {
 		return err
+	}
+	if r.to.Events.Knows(e) { // the record may have a later emptying
+		return nil
 	}
 	return r.to.Events.NoteEmptying(e)
 }
