@@ -164,7 +164,11 @@ func (s *stage) openWith(t *testing.T, window string, pairOperations ...*operati
 	p.start()
 	p.failedSync = inHalf(t.Name(), "sync")
 	if p.failedSync {
-		p.first.failSync(func() { _, _ = p.first.query(cql.All, "INSERT INTO ks.u (k, v) VALUES (1, 1)") }) // the table has that row already
+		key := 0
+		p.first.failSync(func() { // the first node may be no replica of a key, and the deletion is older than all rows
+			key++
+			_, _ = p.first.query(cql.All, fmt.Sprintf("DELETE FROM ks.u USING TIMESTAMP 1 WHERE k = %d", key))
+		})
 		p.start()
 	}
 	for _, o := range sliceutil.Filter(pairOperations, func(o *operation) bool { return o.prepare != nil }) {
