@@ -263,6 +263,9 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	}
 	admission := newAdmission(cfg, f, o)
 	o.Admission, o.AuthFollowsRing = admission, cfg.Superuser.Password != ""
+	if o.Peers != nil || cfg.AuthReplicas > 0 {
+		o.AuthReplicasLimit = cfg.AuthReplicasLimit
+	}
 	o.FeedSinks, o.Storage.Feeds.Space = outlets, cfg.CDC.Bytes
 	r.native.disk.Store(o.Encryption)
 	r.native.controls.rails, r.native.controls.self, r.native.memory = o.Storage.Guardrails, o.Internode, o.Storage.Memory
@@ -318,7 +321,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		ForgetRoles: r.ForgetRoles, Largest: r.Node.Largest,
 	})
 	r.monitor.watch(r.Node)
-	if o.Peers != nil || cfg.AuthReplicas > 0 {
+	if o.AuthReplicasLimit != nil {
 		r.tasks.Go(func() { followRing(life, r.Node, cfg, r.log) })
 	}
 	if !f.NoAdmin {

@@ -67,6 +67,9 @@ type Options struct {
 	ChecksLogins bool
 	// TopPartitions says which partitions count as large.
 	TopPartitions largest.Settings
+	// AuthReplicasLimit returns the number of replicas up to which system_auth follows the size of the ring. If it is nil, system_auth
+	// stays as it is.
+	AuthReplicasLimit func(followsRing bool) int
 	// Admission, AuthFollowsRing, RackUnknown and RackNamed are described in metadata.Options.
 	Admission       metadata.Admission
 	AuthFollowsRing bool

@@ -24,7 +24,7 @@ type Layout struct {
 	Debtors map[string][]schema.UUID `json:"debtors,omitempty"`
 	// Held replaces Spans for a keyspace in which the node owes rows. It also has the token ranges of those rows.
 	Held map[string][]Span `json:"held,omitempty"`
-	// Moving says that token ranges are moving to other replicas.
+	// Moving says that token ranges are moving to other replicas, or that those of the roles are about to.
 	Moving bool         `json:"moving"`
 	Nodes  []LayoutNode `json:"nodes"`
 	// Schema holds the encoded changes that create the schema.

@@ -31,7 +31,7 @@ func (ops *Service) Layout() operations.Layout {
 	s := ops.opts.Cluster.State()
 	l := operations.Layout{
 		Host: ops.opts.Self.ID, Cluster: s.Cluster.Name, ClusterID: s.Cluster.ID, Partitioner: s.Cluster.Partitioner, Epoch: s.Epoch,
-		Moving: !s.Meta.AtRest(), Spans: map[string][]operations.Span{}, LateExpiry: true,
+		Moving: !s.Meta.AtRest() || ops.opts.WantedAuthFactor(s.Snapshot) != "", Spans: map[string][]operations.Span{}, LateExpiry: true,
 		Encrypted: ops.opts.Encryption.Encrypts(),
 		Logins:    ops.opts.Logins(),
 		Migrating: s.Meta.Migration.Keyspaces,

@@ -66,6 +66,8 @@ type Options struct {
 	ImportSource func(dir string) (string, error)
 	// Logins returns the value of operations.Layout.Logins.
 	Logins func() map[string]string
+	// WantedAuthFactor returns the replication factor that the node is about to give system_auth, or "".
+	WantedAuthFactor func(*schema.Snapshot) string
 	// Parcel returns the metadata that a snapshot of a table must carry besides its rows, or nil. The position may be nil.
 	Parcel func(t *schema.Table, at *archive.Position) ([]byte, error)
 	// SchemaAfterChange waits until the node has applied the schema change that it is working on.

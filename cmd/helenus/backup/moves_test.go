@@ -68,3 +68,16 @@ func TestRestoreBesideNewReplicas(t *testing.T) {
 		})
 	}
 }
+
+// TestRestoreWaitsForReplicasOfRoles begins a restore of roles in the second before the ring gives them more replicas by itself.
+func TestRestoreWaitsForReplicasOfRoles(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		r := startRig(t, 2, "system_auth_replicas: 2\nauthenticator: PasswordAuthenticator\n")
+		r.Run(r.conn, "CREATE ROLE ann")
+		store := r.newStore()
+		m := r.backUp(store, "before")
+		r.Run(r.conn, strings.Replace(keyspace(authKeyspace, 1), "CREATE", "ALTER", 1))
+		slowly := func() { time.Sleep(2 * time.Second) }
+		r.must(r.restore(interruptedStore{store, slowly}, m, RestoreOptions{Roles: true}))
+	})
+}
