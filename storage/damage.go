@@ -37,6 +37,10 @@ func (e *Engine) losing(st *table.Store, l Loss) error {
 		if err != nil {
 			return err
 		}
+		// If the node is killed before RebuildClassicIndexes has done its work, the next start does it.
+		if err := e.tables.NoteBuilt(st.Current().Indexes, false); err != nil {
+			return err
+		}
 	}
 	if h := e.hooks.Load().Losing; h != nil && !st.OfIndex && len(l.Ranges) > 0 {
 		return h(st.Schema(), l)
@@ -86,10 +90,9 @@ func (e *Engine) Salvage(ctx context.Context, id schema.UUID) error {
 	}
 	bad := e.compactions.Damaged()
 	if hasTable(bad, id) {
-		if err := e.salvageStore(ctx, st); err != nil {
-			return err
-		}
-		if err := e.RebuildClassicIndexes(ctx, id); err != nil {
+		err := e.salvageStore(ctx, st)
+		e.rebuildIndexes(st) // even after an error, some SSTables may have been given up
+		if err != nil {
 			return err
 		}
 	}
@@ -208,6 +211,7 @@ func (e *Engine) DropMissing(ctx context.Context) (dropped int, err error) {
 				return dropped, err
 			}
 			drop(st, names)
+			e.rebuildIndexes(st)
 		}
 	}
 	for id, st := range e.tables.All().All() {

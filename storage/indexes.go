@@ -114,17 +114,11 @@ func (e *Engine) RebuildIndex(ctx context.Context, id schema.UUID, name string) 
 }
 
 // RebuildClassicIndexes must follow the loss of an SSTable. Older values then count again, whose entries may have been removed as stale.
-func (e *Engine) RebuildClassicIndexes(ctx context.Context, id schema.UUID) (err error) {
-	st := e.tables.Get(id)
-	if st == nil {
-		return ErrUnknownTable
+// The indexes are rebuilt in the background, and their queries scan all rows meanwhile.
+func (e *Engine) RebuildClassicIndexes(id schema.UUID) {
+	if st := e.tables.Get(id); st != nil {
+		e.rebuildIndexes(st)
 	}
-	for _, x := range st.Current().Indexes {
-		if failed := e.RebuildIndex(ctx, id, x.Definition.Name); !errors.Is(failed, ErrUnknownTable) { // an index may be dropped meanwhile
-			err = errors.Join(err, failed)
-		}
-	}
-	return err
 }
 
 // PruneIndexes removes the entries of deleted, expired and overwritten values from a table's classic indexes. An entry stays as long as

@@ -37,7 +37,7 @@ const (
 // kill at any step, the next start builds the views, distrusts all rows, and does the steps of "restarted", which skip what is done.
 //
 // A scrub, a replay and a start that finds a changed folder call tableevents.Log.BeginChange instead. After a kill at any of their steps,
-// the next start does the steps of "foundChanged".
+// the next start does the steps of "foundChanged". It also builds the classic indexes, which the engine marks as not built before a loss.
 var followUps = map[cause][]step{
 	imported: {distrustRows, dropForeignRows, refillViews, repairNow, checkViews},
 	// A restore sends each node only the rows of its own ranges.
@@ -71,8 +71,9 @@ var (
 	refillViews     = step{"refill views", func(ops *Service, ctx context.Context, t *schema.Table) (string, error) {
 		return "", ops.opts.Views.RefillViews(ctx, t)
 	}}
-	rebuildIndexes = step{"rebuild indexes", func(ops *Service, ctx context.Context, t *schema.Table) (string, error) {
-		return "", ops.opts.Engine.RebuildClassicIndexes(ctx, t.ID)
+	rebuildIndexes = step{"rebuild indexes", func(ops *Service, _ context.Context, t *schema.Table) (string, error) {
+		ops.opts.Engine.RebuildClassicIndexes(t.ID)
+		return "", nil
 	}}
 	renewViewsIfAlone = step{"renew views", func(ops *Service, _ context.Context, t *schema.Table) (string, error) {
 		if ops.opts.Cluster.HasPeers() {

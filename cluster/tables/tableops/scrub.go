@@ -69,7 +69,7 @@ func (ops *Service) scrubIndex(ctx context.Context, m *compaction.Manager, entri
 	}
 	defer ops.opts.Salvager.LeaveAlone(t)()
 	found, err := m.Examine(ctx, entries.ID)
-	if err == nil && len(found) > 0 {
+	if len(found) > 0 {
 		err = ops.RebuildIndex(ctx, t, name)
 	}
 	if err != nil {

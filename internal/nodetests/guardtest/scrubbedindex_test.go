@@ -3,15 +3,19 @@ package guardtest
 import (
 	"path"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // TestIndexAfterScrub gives up the SSTable that has overwritten a value. A read has removed the index's entry for the older value before.
+// The node is also killed at each step of the scrub, and must then find the row unless it still refuses the damage.
 func TestIndexAfterScrub(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		const search = "SELECT p FROM k.t WHERE v = 1"
@@ -41,9 +45,47 @@ func TestIndexAfterScrub(t *testing.T) {
 		must(t, err)
 		content[len(content)/2]++
 		must(t, vfs.WriteFile(m.disk, name, content))
-		m.start(m, settings{}).tool("scrub", "k", "t")
+
+		var mu sync.Mutex
+		var scrubbing bool
+		var killed []*vfs.Mem
+		disk := m.disk
+		keep := func(op vfs.Op, _ string) error {
+			mu.Lock()
+			defer mu.Unlock()
+			if scrubbing && op == vfs.OpSync {
+				killed = append(killed, disk.KillClone())
+			}
+			return nil
+		}
+		setScrubbing := func(on bool) {
+			mu.Lock()
+			defer mu.Unlock()
+			scrubbing = on
+		}
+		m.start(m, settings{change: func(_ *config.Config, o *instance.Options) { o.FS = &vfs.Faulty{FS: disk, Hook: keep} }})
+		setScrubbing(true)
+		m.tool("scrub", "k", "t")
 		if rows := m.must("", search); len(rows) != 1 {
 			t.Errorf("the index finds %d rows, and the table has %q", len(rows), m.must("", "SELECT v FROM k.t"))
+		}
+		time.Sleep(time.Second)
+		setScrubbing(false)
+
+		givenUp := 0
+		for step, left := range killed {
+			m.stop().disk = left
+			m.start(m, settings{})
+			if _, err := m.ask("", "SELECT v FROM k.t"); err != nil {
+				continue
+			}
+			givenUp++
+			if rows := m.must("", search); len(rows) != 1 {
+				t.Errorf("after a kill at sync %d of %d, the index finds %d rows", step, len(killed), len(rows))
+			}
+		}
+		if givenUp == 0 || givenUp == len(killed) {
+			t.Errorf("%d of %d kills came after the loss", givenUp, len(killed))
 		}
 	})
 }
