@@ -56,6 +56,18 @@ func (f *Folder) CheckNames() error {
 // Touched. Unlike Recover, HasReplacedFiles changes nothing.
 func (f *Folder) HasReplacedFiles() bool { return f.isTouched(f.root.Manifest.Entry(f.ID).Live) }
 
+// CheckNotOverwritten returns an error if an operator has copied other files over those of a live SSTable while the node is running.
+func (f *Folder) CheckNotOverwritten() error {
+	found := f.overwritten(f.root.Manifest.Entry(f.ID).Live)
+	if len(found) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: %s", ErrOverwritten, found[0].Descriptor)
+}
+
+// ErrOverwritten is wrapped by the error of CheckNotOverwritten.
+var ErrOverwritten = errors.New("the copy has overwritten a live SSTable of the same name")
+
 // isTouched reports whether an operator has replaced live SSTables with other SSTables of the same names. If so, the indexes and saved
 // caches of the old SSTables are invalid. A false positive costs little.
 func (f *Folder) isTouched(live map[sstable.Descriptor]manifest.Written) bool {

@@ -30,6 +30,11 @@ type Adoption struct {
 // Refresh imports the SSTables that an operator put into the table's own folder and returns their number. After an
 // error none was imported. Source: nodetool refresh.
 func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) {
+	if st := tr.tables.Get(table); st != nil && tr.root.Manifest != nil {
+		if err := st.CheckNotOverwritten(); err != nil {
+			return 0, err
+		}
+	}
 	return tr.refresh(ctx, table, ImportOptions{RefuseHidden: true})
 }
 

@@ -61,6 +61,11 @@ func (ops *Service) Import(ctx context.Context, i operations.Import, t *schema.T
 		if errors.Is(err, transfer.ErrHidden) {
 			err = operations.Refused("Nothing was loaded, because %v. Move the files to another folder. %s", err, hiddenAdvice)
 		}
+		if errors.Is(err, folder.ErrOverwritten) {
+			err = operations.Refused("Nothing was loaded, because %v. Restart the node, which then reads the copied files. "+
+				"The overwritten rows are gone from this node: get them back with nodetool repair, or from a backup. "+
+				"nodetool import takes files of any name", err)
+		}
 		if release(); err == nil && r.Imported > 0 {
 			r.Warning, err = ops.follow(ctx, imported, t)
 		} else if err == nil {
