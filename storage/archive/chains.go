@@ -67,9 +67,13 @@ func (all chains) continues(s commitlog.ArchivedSegment) bool {
 
 // warnOfEnds reports each end of a chain beyond which a restore may need writes. That is no error, because only the operator knows when
 // the node has stopped, and when a snapshot without a Position was taken. The parameter "snapshot" may be nil.
-func (all chains) warnOfEnds(log *slog.Logger, goal Point, snapshot *Position) {
+func (all chains) warnOfEnds(log *slog.Logger, goal Point, snapshot *Position, ownLog uint32) {
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		c := all[id]
+		// A node that is restored from a snapshot begins a new log, and may have archived a segment of it during this start.
+		if snapshot != nil && id == ownLog && id != snapshot.Log && c.first.Created > goal.Time {
+			continue
+		}
 		if c.first.First > 1 && !all.continues(c.first) && (snapshot == nil || !snapshot.reaches(c.first)) {
 			log.Warn("The archive lacks the beginning of a commit log. Writes are missing if the snapshot is older than the first segment",
 				slog.Time("first_segment", time.UnixMicro(c.first.Created).UTC()))
@@ -84,7 +88,7 @@ func (all chains) warnOfEnds(log *slog.Logger, goal Point, snapshot *Position) {
 
 // forgetUnnamed ends the chain of the segments that older versions have written.
 func (all chains) forgetUnnamed(log *slog.Logger, goal Point) {
-	chains{0: all[0]}.warnOfEnds(log, goal, nil)
+	chains{0: all[0]}.warnOfEnds(log, goal, nil, 0)
 	delete(all, 0)
 }
 

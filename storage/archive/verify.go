@@ -126,7 +126,7 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 	if err := r.checkSchema(unfit); err != nil {
 		return err
 	}
-	logs.warnOfEnds(r.to.Log, r.goal, r.to.Snapshot)
+	logs.warnOfEnds(r.to.Log, r.goal, r.to.Snapshot, r.to.OwnLog)
 	return nil
 }
 
