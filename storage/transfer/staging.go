@@ -184,7 +184,7 @@ func (s *Staging) put(name string, size int64, r io.Reader) error {
 	fsys := s.service.root.FS
 	if room, _, err := s.service.host.Room(s.dir); err == nil && room < size {
 		s.giveRoomBack()
-		return fmt.Errorf("%s needs %d bytes, but the disk has only %d free. The restore's files for this table are removed", name, size, room)
+		return fmt.Errorf("%s needs %d bytes, but the disk has only %d free", name, size, room)
 	}
 	partial := path.Join(s.dir, name+partialMark+rand.Text())
 	f, err := fsys.Create(partial)

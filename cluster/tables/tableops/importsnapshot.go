@@ -28,6 +28,7 @@ func (ops *Service) foldersToImport(t *schema.Table, i operations.Import) ([]str
 		if ranges != "" && !i.NoTokens && ranges != ops.opts.Cluster.HashOwnRanges(t.Keyspace) {
 			return nil, operations.Refused("The token ranges of this node have changed since the snapshot, so an import would leave replicas "+
 				"without their rows. Load the snapshot of each node instead, also of one that has left: helenus sstable load --nodes HOST %s. "+
+				"That sets counters back to the snapshot's values. "+
 				"If only the replication factor has grown, you can also import with --no-tokens, and then repair the table", strings.Join(dirs, " "))
 		}
 		return dirs, nil
