@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"net/netip"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -92,6 +93,7 @@ func (a *admission) Restore(saved map[string]string) error {
 			"Give all nodes an internode_secret_file or their certificates, or HELENUS_INTERNODE_SECRET_OPTIONAL=true to leave the port open",
 			a.node.Listen)}
 	}
+	a.cfg.Protections.AwaitsRoles = saved["authenticator"] != "" && !strings.Contains(saved["authenticator"], "AllowAll")
 	return a.inherit([]map[string]string{saved})
 }
 
@@ -103,7 +105,7 @@ func (a *admission) inherit(members []map[string]string) error {
 		return ConfigError{err}
 	}
 	a.cfg.Protections.Untold = len(members) == 0 && a.cfg.LoginsUnnamed()
-	if a.announce(lines); len(lines) == 0 && !a.cfg.Protections.Untold {
+	if a.announce(lines); len(lines) == 0 && !a.cfg.Protections.Untold && !a.cfg.Protections.AwaitsRoles {
 		return nil
 	}
 	return a.cfg.RememberProtections(a.node.FS, a.node.Dir)

@@ -27,6 +27,13 @@ func newInspection(cfg *config.Config, f *Options, b *Budget, n *node.Node, list
 			facts.PlainTraffic = listens && !encryptsPeers(cfg)
 			facts.NoZone = cfg.RackUnknown()
 		},
+		NoRole: func(ctx context.Context) (bool, error) {
+			if l == nil {
+				return false, nil
+			}
+			some, err := l.roles.HasRoles(ctx)
+			return err == nil && !some, err
+		},
 		FirstPassword: func() (bool, error) {
 			if l == nil || l.password == nil {
 				return false, nil

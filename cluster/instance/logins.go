@@ -54,6 +54,10 @@ func startLogins(
 			tasks.Go(func() { ensureLater(ctx, roles, native.log) })
 		}
 	}
+	if cfg.Protections.AwaitsRoles {
+		some, _ := roles.HasRoles(ctx) // after an error, the next start asks again
+		cfg.Protections.AwaitsRoles = !some
+	}
 	tasks.Go(func() { roles.Refresh(ctx) })
 	l := &logins{class: cfg.Authenticator, roles: roles, sessions: sessions, certificates: certificate, log: native.log}
 	l.failureLines = rate.NewLimiter(rate.Every(3*time.Second), 20)

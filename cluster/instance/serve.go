@@ -316,7 +316,10 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	roles := access.New(access.Options{
 		Backend: n.Backend(), Partitioner: n.Partitioner(), Passwords: passwords, Datacenter: cfg.DC, Log: native.log,
 		Authorize: cfg.Authorizer == "CassandraAuthorizer", Settings: cfg.Access.WithCaches(cfg.Tuning), Datacenters: n.Datacenters,
-		First: access.FirstRole{Name: cfg.Superuser.Name, Password: cfg.Superuser.Password, Exists: cfg.KeptLogins(), Alone: !n.HasPeers()},
+		First: access.FirstRole{
+			Name: cfg.Superuser.Name, Password: cfg.Superuser.Password, Exists: cfg.KeptLogins(), Alone: !n.HasPeers(),
+			Awaited: cfg.Protections.AwaitsRoles,
+		},
 
 		CIDRModeNamed: cfg.CIDRModeNamed, Locked: native.insight.RoleLocked, Changed: func() { wake.Up(rolesChanged) },
 	})

@@ -41,6 +41,7 @@ type Backend struct {
 var _ interface {
 	exec.Router
 	exec.Splitter
+	exec.TimestampReader
 	exec.UnsyncedWriter
 } = (*Backend)(nil)
 

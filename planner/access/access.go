@@ -162,12 +162,17 @@ func (m *Manager) ensureSuperuser(ctx context.Context, loopback bool, timestamp 
 		return err
 	}
 	// The first role can seem to be missing just after a new node has taken its range. The default account must not take its place.
-	if first := m.o.First; !ok && (first.isOwn() || first.Exists && !first.Alone) {
+	first := m.o.First
+	if !ok && first.isOwn() {
+		return nil
+	}
+	if !ok && (first.Exists && !first.Alone || first.Awaited && first.Password == "") {
+		m.warnOfNoRole(ctx)
 		return nil
 	}
 	if !ok {
-		rows, err := m.own.ask(ctx, "SELECT role FROM system_auth.roles LIMIT 1")
-		if err != nil || len(rows) > 0 {
+		some, err := m.HasRoles(ctx)
+		if err != nil || some {
 			return err
 		}
 		if m.o.First.Exists {

@@ -31,8 +31,8 @@ func (m *Manager) KeepDefaultAccount(ctx context.Context) error {
 			types.AppendBool(nil, r.CanLogin), hashCell(r.SaltedHash), []byte(defaultSuperuser))
 		return err
 	}
-	others, err := m.own.ask(ctx, "SELECT role FROM system_auth.roles LIMIT 1")
-	if err != nil || len(others) == 0 {
+	others, err := m.HasRoles(ctx)
+	if err != nil || !others {
 		return err
 	}
 	_, err = m.own.ask(ctx, "DELETE FROM system_auth.roles WHERE role = ?", []byte(defaultSuperuser))

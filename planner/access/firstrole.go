@@ -1,12 +1,11 @@
 package access
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
@@ -20,6 +19,9 @@ type FirstRole struct {
 	Exists bool
 	// Alone says that the cluster has no other node, so that a role which this node lacks is gone.
 	Alone bool
+	// Awaited says that the node is restored from a snapshot with logins. The roles may lie on nodes that have yet to join, so the node
+	// creates the default account only if Password asks for it.
+	Awaited bool
 }
 
 // idleTimestamp is the timestamp of a default account that a node without logins has created. It is below that of every other role, so a
@@ -43,7 +45,7 @@ func (m *Manager) ensureFirstRole(ctx context.Context, first FirstRole) error {
 		return err
 	}
 	if !ok {
-		if rows, err := m.own.ask(ctx, "SELECT role FROM system_auth.roles LIMIT 1"); err != nil || len(rows) > 0 {
+		if some, err := m.HasRoles(ctx); err != nil || some {
 			return err
 		}
 	}
@@ -125,7 +127,25 @@ func (m *Manager) PutRole(ctx context.Context, name, password string, login, sup
 	return err
 }
 
-// ResetPassword gives an existing role the password whose bcrypt hash is given, on behalf of the node's operator.
+// noRoleAdvice tells the operator of a cluster with logins and without any role what to do.
+const noRoleAdvice = "If the nodes that hold the roles are being restored, start them. Otherwise create a superuser: " +
+	`nodetool resetpassword cassandra "$(helenus hash-password -p PASSWORD)"`
+
+// HasRoles reports whether the cluster has any role.
+func (m *Manager) HasRoles(ctx context.Context) (bool, error) {
+	rows, err := m.own.ask(ctx, "SELECT role FROM system_auth.roles LIMIT 1")
+	return len(rows) > 0, err
+}
+
+// warnOfNoRole says nothing if the roles cannot be read.
+func (m *Manager) warnOfNoRole(ctx context.Context) {
+	if some, err := m.HasRoles(ctx); err == nil && !some && m.o.Log != nil {
+		m.o.Log.Warn("The node finds no role, so nobody can log in. " + noRoleAdvice)
+	}
+}
+
+// ResetPassword gives an existing role the password whose bcrypt hash is given, on behalf of the node's operator. In a cluster with
+// passwords that has no role at all, it creates the role as a superuser.
 func (m *Manager) ResetPassword(ctx context.Context, name, hash string) error {
 	if err := auth.CheckHash(hash, auth.MaxCost); err != nil {
 		return cql.Invalidf("The hash is not one that helenus hash-password prints")
@@ -135,32 +155,23 @@ func (m *Manager) ResetPassword(ctx context.Context, name, hash string) error {
 	case err != nil:
 		return err
 	case !exists:
-		return cql.Invalidf("%s doesn't exist", name)
+		if err := m.createOnlyRole(ctx, name); err != nil {
+			return err
+		}
 	case !r.CanLogin:
 		return cql.Invalidf("%s is not permitted to log in, so a password would not help", name)
 	}
 	defer m.Forget()
-	return m.overwriteHash(ctx, []byte(name), []byte(hash))
+	_, err = m.own.ask(ctx, "UPDATE system_auth.roles SET salted_hash = ? WHERE role = ?", []byte(hash), []byte(name))
+	return err
 }
 
-// overwriteHash sets the hash of a role, also if the stored one has a timestamp from the future.
-func (m *Manager) overwriteHash(ctx context.Context, role, hash []byte) error {
-	const read = "SELECT salted_hash, writetime(salted_hash) FROM system_auth.roles WHERE role = ?"
-	rows, err := m.own.ask(ctx, read, role)
-	if err != nil {
-		return err
+// createOnlyRole creates a superuser without a password, unless the cluster has a role or takes no passwords.
+func (m *Manager) createOnlyRole(ctx context.Context, name string) error {
+	if some, err := m.HasRoles(ctx); err != nil || some || !m.o.Passwords {
+		return cmp.Or[error](err, cql.Invalidf("%s doesn't exist", name))
 	}
-	at := m.own.w.Timestamp(time.Now().UnixMicro())
-	if len(rows) > 0 && len(rows[0][1]) > 0 {
-		at = max(at, types.Int64(rows[0][1])+1)
-	}
-	const write = "UPDATE system_auth.roles USING TIMESTAMP ? SET salted_hash = ? WHERE role = ?"
-	if _, err := m.own.ask(ctx, write, types.AppendInt64(nil, at), hash, role); err != nil {
-		return err
-	}
-	if rows, err = m.own.ask(ctx, read, role); err == nil && (len(rows) == 0 || !bytes.Equal(rows[0][0], hash)) {
-		return cql.Invalidf("The new password of %s has no effect, because a change with a later timestamp hides it. Check the clocks", role)
-	}
+	_, err := m.own.ask(ctx, "INSERT INTO system_auth.roles (role, is_superuser, can_login) VALUES (?, true, true)", []byte(name))
 	return err
 }
 

@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -53,6 +54,9 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 		env.Values = append(env.Values, planner.Value{Bytes: v, Unset: len(v) > 0 && &v[0] == &unset[0]})
 	}
 	if m, ok := p.plan.Body.(*planner.ModificationPlan); ok {
+		if opts.Timestamp, err = o.above(ctx, m, &env, opts.Timestamp); err != nil {
+			return nil, err
+		}
 		if o.changed != nil {
 			defer o.changed()
 		}
@@ -72,6 +76,28 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 		return rows, nil
 	}
 	return rows, err
+}
+
+// above raises the timestamp of a write above all those in its partition. A role that was written while a clock was ahead could otherwise
+// be neither dropped nor changed.
+func (o *own) above(ctx context.Context, m *planner.ModificationPlan, env *planner.Env, timestamp int64) (int64, error) {
+	reader, ok := o.w.(exec.TimestampReader)
+	if !ok || m.Timestamp != nil {
+		return timestamp, nil
+	}
+	key, _, err := m.Key[0].Eval(env)
+	if err != nil || len(key) == 0 { // the write refuses an empty key
+		return timestamp, err
+	}
+	err = anywhere(o.readLevel, func(cl cql.Consistency) error {
+		newest, err := reader.NewestTimestamp(ctx, m.Table, key, cl)
+		if err == nil && newest == math.MaxInt64 {
+			return cql.Invalidf("The change would have no effect, because system_auth.%s has a write with the highest timestamp", m.Table.Name)
+		}
+		timestamp = max(timestamp, newest+1)
+		return err
+	})
+	return timestamp, err
 }
 
 // writesReachBoth reports whether system_auth has two replicas, and each write needs both. One replica then answers as a quorum would, so a

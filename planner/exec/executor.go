@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/unsynced"
 	"github.com/helenusdb/helenus/internal/fair"
 	"github.com/helenusdb/helenus/planner"
@@ -16,6 +17,12 @@ type Reader interface {
 	// Read executes rd at level cl. The returned rows match the filter and only contain data that is live at rd.Now.
 	// Partitions without live rows and live static cells are left out. The iterator uses rd until Close.
 	Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, error)
+}
+
+// TimestampReader is a Reader that also sees tombstones.
+type TimestampReader interface {
+	// NewestTimestamp returns the greatest timestamp of any write or deletion in a partition, or row.NoTimestamp.
+	NewestTimestamp(ctx context.Context, t *schema.Table, key []byte, cl cql.Consistency) (int64, error)
 }
 
 // Options are the options of a request besides its values.

@@ -39,6 +39,9 @@ func (in *Inspector) Checkup(ctx context.Context) operations.Checkup {
 	var err error
 	c.Feeds = rep.opts.Feeds()
 	c.FirstPassword, err = in.above.FirstPassword()
+	if err == nil {
+		c.NoRole, err = in.above.NoRole(ctx)
+	}
 	c.RolesUnread = err != nil
 	return checkup.Judge(&c)
 }

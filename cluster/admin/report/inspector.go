@@ -42,6 +42,8 @@ type Inspected struct {
 	Spelling func(name, value string) string
 	// FirstPassword reports whether the role cassandra can log in with the password cassandra.
 	FirstPassword func() (bool, error)
+	// NoRole reports whether clients need a login, and the cluster has no role.
+	NoRole func(context.Context) (bool, error)
 	// Errors returns the numbers of errors that clients have got. It may be nil.
 	Errors func() errorcount.Counts
 	// Answer answers the questions of AskAll.

@@ -27,6 +27,8 @@ type Given struct {
 	File string
 	// Untold says that the node is new or restored, and has yet to find out whether its cluster has logins. The record keeps that.
 	Untold bool
+	// AwaitsRoles says that the node is restored from a snapshot with logins, and has yet to see a role. The record keeps that.
+	AwaitsRoles bool
 	// sources has the source that has won for each setting, and stock the settings for which the file has Cassandra's stock line.
 	sources map[string]Source
 	stock   map[string]bool

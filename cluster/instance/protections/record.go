@@ -22,8 +22,8 @@ type Entry struct {
 	File string `json:"file,omitempty"`
 }
 
-// untoldEntry is the name under which a record keeps Given.Untold.
-const untoldEntry = "untold"
+// These are the names under which a record keeps Given.Untold and Given.AwaitsRoles.
+const untoldEntry, awaitsRolesEntry = "untold", "awaits_roles"
 
 // record is the content of smallfile.Protections. The file has one name a line, and then the entries as one line of JSON.
 type record struct {
@@ -78,6 +78,9 @@ func (g *Given) Remember(fsys vfs.FS, dir string, lasting map[string]string) err
 	if g.Untold {
 		now.entries[untoldEntry] = Entry{}
 	}
+	if g.AwaitsRoles {
+		now.entries[awaitsRolesEntry] = Entry{}
+	}
 	if before, err := load(fsys, dir); err == nil && slices.Equal(before.names, now.names) && maps.Equal(before.entries, now.entries) {
 		return nil
 	}
@@ -89,7 +92,7 @@ func (g *Given) Remember(fsys vfs.FS, dir string, lasting map[string]string) err
 }
 
 // Unrevoked returns the protections of the last start that the operator has not named since. The caller passes over those that are on.
-// It sets g.Untold if the last start has ended with it.
+// It sets g.Untold and g.AwaitsRoles if the last start has ended with them.
 func (g *Given) Unrevoked(fsys vfs.FS, dir string) (map[string]Entry, error) {
 	if dir == "" {
 		return nil, nil
@@ -97,6 +100,9 @@ func (g *Given) Unrevoked(fsys vfs.FS, dir string) (map[string]Entry, error) {
 	r, err := load(fsys, dir)
 	if _, found := r.entries[untoldEntry]; found {
 		g.Untold = true
+	}
+	if _, found := r.entries[awaitsRolesEntry]; found {
+		g.AwaitsRoles = true
 	}
 	for name, e := range r.entries {
 		if g.Names(name) || (g.stock[name] && g.HasFileOf(e)) {

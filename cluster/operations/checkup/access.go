@@ -11,6 +11,11 @@ func logins(c *Cluster) []operations.Finding {
 		found = append(found, unsafe("The role cassandra still has the password that every new cluster has.",
 			"Give the role a password of your own, in single quotes.", "ALTER ROLE cassandra WITH PASSWORD = NEW_PASSWORD;"))
 	}
+	if c.NoRole {
+		found = append(found, unsafe("The cluster has no role, so nobody can log in.",
+			"If the nodes that hold the roles are being restored, start them. Otherwise create a superuser, with a hash from helenus hash-password.",
+			"nodetool resetpassword cassandra HASH"))
+	}
 	if c.RolesUnread {
 		found = append(found, operations.Finding{Verdict: operations.Unknown, Problem: "The first password was not checked, because the roles could not be read."})
 	}

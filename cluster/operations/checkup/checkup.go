@@ -31,6 +31,8 @@ type Cluster struct {
 	// FirstPassword says that the role cassandra can still log in with the password cassandra. RolesUnread says that this could not be
 	// checked, because the roles could not be read.
 	FirstPassword, RolesUnread bool
+	// NoRole says that clients need a login, and the cluster has no role.
+	NoRole bool
 	// NamesakeAdvice says what to do about the nodes in Facts.Namesakes.
 	NamesakeAdvice string
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/operations"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
 )
@@ -122,6 +123,10 @@ func (o *operator) runCommand(command string) {
 			flags[pair[0]] = pair[1]
 		}
 		o.startNode(flags)
+	case words[len(words)-1] == "HASH":
+		hash, err := auth.Hash(o.password)
+		must(o.T, err)
+		o.runCommand(strings.Replace(command, "HASH", hash, 1))
 	case words[0] == "nodetool":
 		o.machines[0].tool(words[1:]...)
 	case strings.Contains(command, "NEW_PASSWORD"): // this one must not work as it stands, because everybody would know the password

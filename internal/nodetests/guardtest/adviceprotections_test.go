@@ -30,6 +30,11 @@ func protectionSituations(vault string) []situation {
 		{"the first password", []string{"still has the password"}, func(t *testing.T) *operator {
 			return newOperator(t, "a b c", threeReplicas, "superuser_password", "", "authenticator", "PasswordAuthenticator")
 		}},
+		{"no role", []string{"has no role"}, func(t *testing.T) *operator {
+			o := newOperator(t, "a b c", threeReplicas)
+			o.run("TRUNCATE system_auth.roles")
+			return o
+		}},
 		{"no protections", []string{"Clients need no login", "Every client may do everything", "Whoever reaches the port"}, func(t *testing.T) *operator {
 			o := newOperator(t, "a b c", threeReplicas, "superuser_password", "", "authorizer", "", "internode_secret_file", "")
 			o.remedies["Set superuser_password_file"] = func(string) {

@@ -10,9 +10,11 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/operations/system"
+	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/harness/site"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/snapshot"
 )
@@ -112,6 +114,35 @@ func TestOldSnapshotFoundsNoOpenCluster(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestRestoredNodeAwaitsRoles restores a node whose roles lie elsewhere. Its settings ask for logins, as a cassandra.yaml does.
+func TestRestoredNodeAwaitsRoles(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		m, logins := newMachine(t, 1), variables("authenticator", "PasswordAuthenticator")
+		m.start(m, logins).must("cassandra", createKeyspace)
+		m.loseDisk("system", "system_auth")
+		for range 2 {
+			if _, err := m.start(m, logins).ask("cassandra", ping); err == nil {
+				t.Fatal("the default password works")
+			}
+			m.stop()
+		}
+		said, _ := site.ToolAt(harness.Context(t), m.start(m, logins).host+":7199", "checkup")
+		if !strings.Contains(said, "has no role") || !strings.Contains(m.log.String(), "nodetool resetpassword") {
+			t.Errorf("checkup or the log does not say that nobody can log in:\n%s", said)
+		}
+		hash, err := auth.Hash("ann")
+		must(t, err)
+		m.tool("resetpassword", "ann", hash)
+		if said, code := site.ToolAt(harness.Context(t), m.host+":7199", "resetpassword", "bob", hash); code == 0 {
+			t.Errorf("a second role is created: %s", said)
+		}
+
+		// Once the node has seen a role, it follows Cassandra's recipe for a lost password again.
+		m.stop().start(m, logins).must("ann", "USE k", "TRUNCATE system_auth.roles")
+		m.stop().start(m, logins).must("cassandra", ping)
+	})
 }
 
 func TestRestoredRestrictionsNeedSettings(t *testing.T) {
