@@ -58,9 +58,17 @@ func (m *Machine) wantedChanges() (changes []*raftpb.ConfChangeSingle) {
 		return changes
 	}
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *ring.Node) bool { return m.departs(n.ID) })
-	candidates := m.candidates()
+	candidates, hasJoined := m.candidates(), map[uint64]bool{}
+	for _, n := range nodes {
+		hasJoined[raftID(n.ID)] = len(n.Tokens) > 0
+	}
 	candidate := func(id uint64) bool { return candidates[id] }
 	want := wantedVoters(nodes, m.id, m.votes, m.missed, candidate)
+	// Nodes that have not joined hold no rows, and may never come back. Their death must not leave the ring without a majority.
+	if 2*sliceutil.Count(want, func(id uint64) bool { return !hasJoined[id] }) > len(want) {
+		candidate = func(id uint64) bool { return candidates[id] && hasJoined[id] }
+		want = wantedVoters(nodes, m.id, m.votes, m.missed, candidate)
+	}
 	// A voter keeps its vote through a short absence. But a departing node must not leave the votes to a majority that is down.
 	if len(nodes) < len(m.state.Topology.Nodes()) && 2*sliceutil.Count(want, m.isDown) >= len(want) {
 		want = wantedVoters(nodes, m.id, m.votes, m.isDown, candidate)

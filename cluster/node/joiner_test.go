@@ -123,6 +123,24 @@ func TestJoinerWithoutMove(t *testing.T) {
 	}
 }
 
+// TestTwoDeadJoinersBesideOneMember kills two nodes that have registered, and have not joined. They must not have been the majority of
+// the voters.
+func TestTwoDeadJoinersBesideOneMember(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		g := newGrowing(t, nil)
+		first := g.add()
+		g.adjust = func(o *Options) { o.Peers.EnterLater = true }
+		joiners := []*Node{g.add(), g.add()}
+		time.Sleep(30 * time.Second)
+		g.kill(joiners[0])
+		g.kill(joiners[1])
+		time.Sleep(30 * time.Second)
+		for _, n := range joiners {
+			g.must(errorOf(first.Members.RemoveNode(t.Context(), n.self.ID.String(), false)))
+		}
+	})
+}
+
 // killed kills a node, and returns it.
 func (g *growing) killed(n *Node) *Node {
 	g.kill(n)
