@@ -182,7 +182,7 @@ func (e *Engine) unopenable(st *table.Store, d sstable.Descriptor, why error) er
 			dir = path.Dir(set.Real(path.Join(dir, d.File(sstable.CompData))))
 		}
 		return fmt.Errorf("%w. No other node has all its rows: restore it from a backup. To give it up, move the files %s away, create an empty file %s "+
-			"and start again", why, path.Join(dir, d.File("*")), path.Join(st.Dir, folder.RestoredMark))
+			"and start again. Deleted rows and overwritten values can then come back", why, path.Join(dir, d.File("*")), path.Join(st.Dir, folder.RestoredMark))
 	}
 	if err := errors.Join(st.SetAside(d, "It cannot be opened: "+why.Error()), e.losing(st, Loss{Ranges: wholeRing})); err != nil {
 		return err

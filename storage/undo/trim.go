@@ -101,15 +101,19 @@ func (k *Keeper) Trim() error {
 
 // expired returns how many of the oldest chapters lie before the window. That includes those which a wrong clock has dated too late.
 func (k *Keeper) expired() int {
-	limit := k.opts.Expiry().Add(-k.opts.Window - Slack).UnixMicro()
+	limit, now := k.opts.Expiry().Add(-k.opts.Window-Slack).UnixMicro(), k.opts.Now().UnixMicro()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for i, c := range slices.Backward(k.chapters) {
-		if c.until < limit && c != k.open {
-			return i + 1
+	count := 0
+	for i, c := range k.chapters {
+		switch {
+		case c.until < limit && c != k.open:
+			count = i + 1
+		case c.from <= now: // it lies in the window, and keeps the later ones that a wrong clock has dated too early
+			return count
 		}
 	}
-	return 0
+	return count
 }
 
 // giveWay notes a lack of room, and reports whether there is more to delete. With its last chapter, the history pauses.

@@ -77,7 +77,12 @@ func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, 
 	}
 	if !t.FixedNow {
 		t.Now = v.Now().Unix()
+		// A time that is an hour ahead comes from a wrong date, which has been corrected since. It would spread to other partitions.
+		latest := t.Now + 3600
 		for i := range entries {
+			if entries[i].expiryTime > latest {
+				entries[i].expiryTime = 0
+			}
 			t.Now = max(t.Now, entries[i].expiryTime)
 		}
 	}

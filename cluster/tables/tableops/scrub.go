@@ -112,6 +112,10 @@ func (ops *Service) harm(t *schema.Table, found []compaction.Damage) string {
 		case t.Counter:
 			return fmt.Sprintf("the SSTable %s of %s.%s has damaged partitions of counters, whose counts would be lost. "+
 				"To give them up, run nodetool scrub --skip-corrupted", d.ID, t.Keyspace, t.Name)
+		case d.Revives && len(t.Views) > 0: // a restore reads the table to update its views
+			return fmt.Sprintf("the damaged SSTable %s of %s.%s holds deletions or TTLs, so deleted rows could come back "+
+				"from older SSTables. Give the damage up with nodetool scrub --skip-corrupted. Then at once restore the table from a backup "+
+				"with --merge, if you have one", d.ID, t.Keyspace, t.Name)
 		case d.Revives && t.View == nil:
 			return fmt.Sprintf("the damaged SSTable %s of %s.%s holds deletions or TTLs, so deleted rows could come back "+
 				"from older SSTables. Restore the table from a backup with --merge, if you have one. Then give the damage up with "+

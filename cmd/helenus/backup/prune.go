@@ -19,6 +19,9 @@ func Prune(ctx context.Context, s Store, last *Manifest, keep int, report *Repor
 	}
 	old := superseded(all, last, keep)
 	for _, m := range all {
+		if m.ClusterID == last.ClusterID && m.Created.After(last.Created) {
+			report.printf("Backup %s is kept, because it has a later date than the new one. If a clock was wrong, remove it", m.Name)
+		}
 		if names := sortedSet(sliceutil.Map(last.lacksBeyond(m), lack.name)); len(names) > 0 && m.precedes(last) && !slices.Contains(old, m) {
 			report.printf("Backup %s is kept, because the new backup may lack its rows of %s", m.Name, strings.Join(names, ", "))
 		}

@@ -73,8 +73,10 @@ func keyspace(name string, copies int) string {
 	return fmt.Sprintf("CREATE KEYSPACE %s WITH replication = {'class': 'SimpleStrategy', 'replication_factor': %d}", name, copies)
 }
 
-func (r *rig) newStore() Store {
-	s, err := objectstore.Open(r.T.TempDir(), objectstore.Options{})
+func (r *rig) newStore() Store { return r.storeIn(r.T.TempDir()) }
+
+func (r *rig) storeIn(dir string) Store {
+	s, err := objectstore.Open(dir, objectstore.Options{})
 	r.must(err)
 	return s
 }

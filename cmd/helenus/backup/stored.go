@@ -11,6 +11,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"time"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -70,7 +71,11 @@ func Find(ctx context.Context, s Store, name string) (*Manifest, error) {
 	if one, err := isOneHistory(ctx, s, all); !one {
 		return nil, cmp.Or(err, errors.New("the store has backups of several clusters: choose one with --name"))
 	}
-	return all[len(all)-1], nil
+	newest := all[len(all)-1]
+	if len(all) > 1 && time.Until(newest.Created) > time.Hour {
+		return nil, fmt.Errorf("backup %s is dated in the future, so a clock was or is wrong: choose a backup with --name", newest.Name)
+	}
+	return newest, nil
 }
 
 // Verify reads every byte of a backup. Its error names each SSTable that is missing or damaged.

@@ -30,6 +30,8 @@ type Options struct {
 
 	// LowerRepairs corrects the records of repairs whose time lies in the future.
 	LowerRepairs func()
+	// Accepted is called after the operator has accepted the clock.
+	Accepted func()
 
 	// These values come from node.Options, which describes them.
 	Dir string
@@ -132,7 +134,10 @@ func (cs *Service) ClockWarnings() (texts []string) {
 }
 
 // AcceptClock implements admin.Timekeeper.
-func (cs *Service) AcceptClock() { cs.opts.Clock.Accept() }
+func (cs *Service) AcceptClock() {
+	cs.opts.Clock.Accept()
+	cs.opts.Accepted()
+}
 
 // StopClockWatch ends the comparison of clocks.
 func (cs *Service) StopClockWatch() {
