@@ -22,7 +22,7 @@ import (
 func inspectorOf(n *Node) *report.Inspector {
 	n.Inspector.Open(report.Inspected{
 		Guards: func(*checkup.Facts) {}, Spelling: func(_, value string) string { return value }, FirstPassword: func() (bool, error) { return false, nil },
-		NoRole: func(context.Context) (bool, error) { return false, nil },
+		NoRole:   func(context.Context) (bool, error) { return false, nil },
 		Recovery: func(context.Context) checkup.Recovery { return checkup.Recovery{Start: operations.Safe} }, BackupAge: func() *int64 { return nil },
 	})
 	return n.Inspector

@@ -11,8 +11,8 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"time"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
