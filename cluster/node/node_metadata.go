@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"github.com/helenusdb/helenus/cluster/internal/ringview"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/tables/truncation"
 	"github.com/helenusdb/helenus/cluster/topology/membership"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -74,6 +76,9 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	}
 	n.Schemas.BuildIndexes(old, next.Schema)
 	n.Views.BuildViews(next.Schema)
+	if hasLostMember(before, next) {
+		n.checkAllViews()
+	}
 	n.ViewChecks.Look()
 	n.Gossiper.GossipSchema()
 	n.forgetTables(gone, next.Schema)
@@ -84,6 +89,19 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		for _, f := range n.listeners {
 			f(e)
 		}
+	}
+}
+
+// hasLostMember reports whether a node that had rows has left the ring. The earlier state may be nil.
+func hasLostMember(before, next *metadata.State) bool {
+	return before != nil && slices.ContainsFunc(before.Topology.Nodes(), func(x *ring.Node) bool { return len(x.Tokens) > 0 && next.Node(x.ID) == nil })
+}
+
+// checkAllViews asks for a check of each view. A node that leaves takes with it the checks that it has asked for, and after a removal its
+// rows. Under a wrong date, a write takes live rows for expired, and leaves their rows in the views.
+func (n *Node) checkAllViews() {
+	if n.stage.reached(stageLoaded) {
+		n.ViewChecks.Suspect(slices.Collect(n.Schema().Views().Values())...)
 	}
 }
 

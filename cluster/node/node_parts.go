@@ -4,7 +4,6 @@ import (
 	"context"
 	"math/rand/v2"
 	"net/netip"
-	"slices"
 
 	"github.com/helenusdb/helenus/cluster/admin/largest"
 	"github.com/helenusdb/helenus/cluster/admin/report"
@@ -90,15 +89,9 @@ func (n *Node) assembleView(s *metadata.State) (err error) {
 			n.Repairs.LowerRepairs()
 		}
 	}
-	// Under a wrong date, a write takes live rows for expired, and leaves their rows in the views.
-	checkViews := func() {
-		if n.stage.reached(stageLoaded) {
-			n.ViewChecks.Suspect(slices.Collect(n.Schema().Views().Values())...)
-		}
-	}
 	n.Clocks = clockpart.New(clockpart.Options{
 		Self: n.self, Cluster: n.view, Net: n.net, Clock: n.clock,
-		LowerRepairs: lowerRepairs, Accepted: checkViews, Dir: n.opts.Dir, FS: n.opts.FS, Log: n.opts.Log,
+		LowerRepairs: lowerRepairs, Accepted: n.checkAllViews, Dir: n.opts.Dir, FS: n.opts.FS, Log: n.opts.Log,
 	})
 	n.stage.enter(stageJoined)
 	return nil

@@ -2,6 +2,7 @@ package guardtest
 
 import (
 	"path"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +19,16 @@ func TestViewIsCheckedAfterRowsCameFromOutside(t *testing.T) {
 		"nothing": nil,
 		"a replacement": func(o *operator) {
 			o.startNode(map[string]string{"--dc": "east", "--rack": "c", "--replace-address": o.loseLast().host})
+		},
+		"a decommission": func(o *operator) {
+			o.addNodes("c")
+			o.machines[3].tool("decommission")
+		},
+		"a removal": func(o *operator) {
+			o.addNodes("c")
+			id := regexp.MustCompile(`ID +: (\S+)`).FindStringSubmatch(o.machines[3].tool("info"))[1]
+			o.loseLast()
+			o.machines[0].tool("removenode", id)
 		},
 		"a restored snapshot": func(o *operator) {
 			o.machines[2].loseDisk()
