@@ -3,8 +3,11 @@ package instance
 import (
 	"context"
 	"log/slog"
+	"strconv"
+	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/admin/report"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/node"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -19,13 +22,14 @@ const authLook = time.Second
 // while there is such a limit. A fixed factor would not work. With a factor of three, a single node could never reach a quorum. With a
 // factor of one, the loss of one volume would lose the roles.
 func followRing(ctx context.Context, node *node.Node, cfg *config.Config, log *slog.Logger) {
-	for cfg.AuthReplicasLimit(node.Schemas.AuthFollowsRing()) > 0 && pulse.Sleep(ctx, authLook) == nil {
+	limit := func() int { return cfg.AuthReplicasLimit(node.Schemas.AuthFollowsRing()) }
+	for limit() > 0 && pulse.Sleep(ctx, authLook) == nil {
 		// Even a schema change that changes nothing takes a timestamp, which makes the node save its clock.
-		if node.WantedAuthFactor(node.Schema()) == "" {
+		if wantedFactor(node, node.Schema(), limit()) == "" {
 			continue
 		}
 		_, err := node.Schemas.ResizeAuth(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
-			want := node.WantedAuthFactor(s)
+			want := wantedFactor(node, s, limit())
 			if want == "" {
 				return schema.Result{NoOp: true}, nil
 			}
@@ -38,4 +42,27 @@ func followRing(ctx context.Context, node *node.Node, cfg *config.Config, log *s
 			_ = backoff.Sleep(ctx, 10*authLook)
 		}
 	}
+}
+
+// ringSize counts the nodes that have tokens. It returns 0 while this node is joining or leaving, because its view of the ring may then be
+// outdated.
+func ringSize(v report.View) (count int) {
+	if v.Mode != "NORMAL" {
+		return 0
+	}
+	for x := range v.Members {
+		if len(x.Tokens) > 0 {
+			count++
+		}
+	}
+	return count
+}
+
+// wantedFactor returns the replication factor that system_auth should get, or "" if the keyspace should stay as it is.
+func wantedFactor(node *node.Node, s *schema.Snapshot, limit int) string {
+	now, want := s.Keyspaces.At("system_auth").Replication, strconv.Itoa(min(limit, ringSize(node.Reporter.View())))
+	if want == "0" || want == now["replication_factor"] || !strings.HasSuffix(now["class"], "SimpleStrategy") {
+		return ""
+	}
+	return want
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/migration"
 	"github.com/helenusdb/helenus/cluster/node"
 	"github.com/helenusdb/helenus/cql/intercept"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/internal/socket"
@@ -264,7 +265,9 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	admission := newAdmission(cfg, f, o)
 	o.Admission, o.AuthFollowsRing = admission, cfg.Superuser.Password != ""
 	if o.Peers != nil || cfg.AuthReplicas > 0 {
-		o.AuthReplicasLimit = cfg.AuthReplicasLimit
+		o.ResizesAuth = func(s *schema.Snapshot) bool {
+			return wantedFactor(r.Node, s, cfg.AuthReplicasLimit(r.Node.Schemas.AuthFollowsRing())) != ""
+		}
 	}
 	o.FeedSinks, o.Storage.Feeds.Space = outlets, cfg.CDC.Bytes
 	r.native.disk.Store(o.Encryption)
@@ -321,7 +324,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		ForgetRoles: r.ForgetRoles, Largest: r.Node.Largest,
 	})
 	r.monitor.watch(r.Node)
-	if o.AuthReplicasLimit != nil {
+	if o.ResizesAuth != nil {
 		r.tasks.Go(func() { followRing(life, r.Node, cfg, r.log) })
 	}
 	if !f.NoAdmin {

@@ -129,6 +129,7 @@ func TestTwoDeadJoinersBesideOneMember(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		g := newGrowing(t, nil)
 		first := g.add()
+		testKeyspace(t, first, 1) // in an empty ring, a node joins at once
 		g.adjust = func(o *Options) { o.Peers.EnterLater = true }
 		joiners := []*Node{g.add(), g.add()}
 		time.Sleep(30 * time.Second)

@@ -76,8 +76,9 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	}
 	n.Schemas.BuildIndexes(old, next.Schema)
 	n.Views.BuildViews(next.Schema)
-	if hasLostMember(before, next) {
-		n.checkAllViews()
+	// A node that leaves takes with it the checks that it has asked for, and after a removal its rows.
+	if n.stage.reached(stageLoaded) && hasLostMember(before, next) {
+		n.ViewChecks.SuspectAll()
 	}
 	n.ViewChecks.Look()
 	n.Gossiper.GossipSchema()
@@ -95,14 +96,6 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 // hasLostMember reports whether a node that had rows has left the ring. The earlier state may be nil.
 func hasLostMember(before, next *metadata.State) bool {
 	return before != nil && slices.ContainsFunc(before.Topology.Nodes(), func(x *ring.Node) bool { return len(x.Tokens) > 0 && next.Node(x.ID) == nil })
-}
-
-// checkAllViews asks for a check of each view. A node that leaves takes with it the checks that it has asked for, and after a removal its
-// rows. Under a wrong date, a write takes live rows for expired, and leaves their rows in the views.
-func (n *Node) checkAllViews() {
-	if n.stage.reached(stageLoaded) {
-		n.ViewChecks.Suspect(slices.Collect(n.Schema().Views().Values())...)
-	}
 }
 
 // forgetTables releases what the node's parts keep about dropped tables. Each part that has state by table id must be named here, or a

@@ -89,9 +89,15 @@ func (n *Node) assembleView(s *metadata.State) (err error) {
 			n.Repairs.LowerRepairs()
 		}
 	}
+	// Under a wrong date, a write takes live rows for expired, and leaves their rows in the views.
+	checkViews := func() {
+		if n.stage.reached(stageLoaded) {
+			n.ViewChecks.SuspectAll()
+		}
+	}
 	n.Clocks = clockpart.New(clockpart.Options{
 		Self: n.self, Cluster: n.view, Net: n.net, Clock: n.clock,
-		LowerRepairs: lowerRepairs, Accepted: n.checkAllViews, Dir: n.opts.Dir, FS: n.opts.FS, Log: n.opts.Log,
+		LowerRepairs: lowerRepairs, Accepted: checkViews, Dir: n.opts.Dir, FS: n.opts.FS, Log: n.opts.Log,
 	})
 	n.stage.enter(stageJoined)
 	return nil
@@ -215,7 +221,7 @@ func (n *Node) assembleUpkeep() {
 		MoverData: n.Members.Data, Salvager: n.salvager, Schemas: n.Schemas, Views: n.Views, Damaged: n.opts.Storage.Damaged,
 		ImportSource: n.disks.importSource, Parcel: n.snapshotParcel, SchemaAfterChange: n.SchemaAfterChange, Dir: n.opts.Dir,
 		FS: n.opts.FS, Log: n.opts.Log, Partitioner: n.opts.Partitioner, Settings: n.settings, ViewChecks: n.ViewChecks, Logins: n.opts.logins,
-		WantedAuthFactor: n.WantedAuthFactor,
+		ResizesAuth: n.opts.ResizesAuth,
 	})
 }
 

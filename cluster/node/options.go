@@ -67,9 +67,8 @@ type Options struct {
 	ChecksLogins bool
 	// TopPartitions says which partitions count as large.
 	TopPartitions largest.Settings
-	// AuthReplicasLimit returns the number of replicas up to which system_auth follows the size of the ring. If it is nil, system_auth
-	// stays as it is.
-	AuthReplicasLimit func(followsRing bool) int
+	// ResizesAuth is described in tableops.Options.
+	ResizesAuth func(*schema.Snapshot) bool
 	// Admission, AuthFollowsRing, RackUnknown and RackNamed are described in metadata.Options.
 	Admission       metadata.Admission
 	AuthFollowsRing bool

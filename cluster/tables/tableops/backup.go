@@ -29,9 +29,10 @@ import (
 // Layout implements admin.Archiver.
 func (ops *Service) Layout() operations.Layout {
 	s := ops.opts.Cluster.State()
+	isResizing := ops.opts.ResizesAuth != nil && ops.opts.ResizesAuth(s.Snapshot)
 	l := operations.Layout{
 		Host: ops.opts.Self.ID, Cluster: s.Cluster.Name, ClusterID: s.Cluster.ID, Partitioner: s.Cluster.Partitioner, Epoch: s.Epoch,
-		Moving: !s.Meta.AtRest() || ops.opts.WantedAuthFactor(s.Snapshot) != "", Spans: map[string][]operations.Span{}, LateExpiry: true,
+		Moving: !s.Meta.AtRest() || isResizing, Spans: map[string][]operations.Span{}, LateExpiry: true,
 		Encrypted: ops.opts.Encryption.Encrypts(),
 		Logins:    ops.opts.Logins(),
 		Migrating: s.Meta.Migration.Keyspaces,

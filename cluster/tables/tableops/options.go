@@ -66,8 +66,8 @@ type Options struct {
 	ImportSource func(dir string) (string, error)
 	// Logins returns the value of operations.Layout.Logins.
 	Logins func() map[string]string
-	// WantedAuthFactor returns the replication factor that the node is about to give system_auth, or "".
-	WantedAuthFactor func(*schema.Snapshot) string
+	// ResizesAuth reports whether the node is about to change the replication factor of system_auth.
+	ResizesAuth func(*schema.Snapshot) bool `nil:"if system_auth does not follow the ring"`
 	// Parcel returns the metadata that a snapshot of a table must carry besides its rows, or nil. The position may be nil.
 	Parcel func(t *schema.Table, at *archive.Position) ([]byte, error)
 	// SchemaAfterChange waits until the node has applied the schema change that it is working on.
