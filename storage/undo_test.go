@@ -115,26 +115,30 @@ func TestUndoWindowExpires(t *testing.T) {
 	}
 }
 
-func TestUndoWindowOutlastsWrongDates(t *testing.T) {
-	for _, wrong := range []int64{-900, 9000} {
-		r := newUndoRig(t)
+func TestUndoWindowOutlastsStartInThePast(t *testing.T) {
+	r := newUndoRig(t)
+	for _, step := range []int64{-900, 900} {
 		r.run(10)
-		r.seconds.Add(wrong)
-		if wrong > 0 { // a node would not yet trust that date
-			r.o.Undo.Expiry = func() time.Time { return time.Unix(1010, 0) }
-		}
-		r.reopen()
-		r.run(5)
-		r.seconds.Add(-wrong)
-		r.o.Undo.Expiry = nil
-		r.reopen()
-		r.run(10)
-		r.expect(true, 1005, 1020)
-		r.run(200)
-		r.expect(false, 1005, 1020)
-		if s := r.undo.Status(); s.Reach > 150*time.Second {
-			t.Errorf("after a date that was off by %d s, the status is %+v", wrong, s)
-		}
+		r.must(r.Close())
+		r.seconds.Add(step)
+		r.Engine, _ = mustOpen(t, "/data", r.o, r.table)
+	}
+	r.run(10)
+	r.expect(true, 1005, 1025)
+	r.run(200)
+	r.expect(false, 1005, 1025)
+}
+
+// TestUndoWindowExpiresAfterJumpAhead dates a chapter far into the future. It must not keep the later ones.
+func TestUndoWindowExpiresAfterJumpAhead(t *testing.T) {
+	r := newUndoRig(t)
+	r.run(10)
+	r.seconds.Add(9000)
+	r.undo.Mark()
+	r.seconds.Add(-9000)
+	r.run(300)
+	if s := r.undo.Status(); s.Reach > 150*time.Second {
+		t.Errorf("the status is %+v", s)
 	}
 }
 

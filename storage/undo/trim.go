@@ -109,7 +109,7 @@ func (k *Keeper) expired() int {
 		switch {
 		case c.until < limit && c != k.open:
 			count = i + 1
-		case c.from <= now: // it lies in the window, and keeps the later ones that a wrong clock has dated too early
+		case c.until <= now: // it lies in the window, and keeps the later ones that a wrong clock has dated too early
 			return count
 		}
 	}

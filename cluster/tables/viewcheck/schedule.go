@@ -108,7 +108,9 @@ func (c *Checker) Suspect(tables ...*schema.Table) {
 }
 
 // SuspectAll asks for a check of each view.
-func (c *Checker) SuspectAll() { c.Suspect(slices.Collect(c.opts.Cluster.Schema().Views().Values())...) }
+func (c *Checker) SuspectAll() {
+	c.Suspect(slices.Collect(c.opts.Cluster.Schema().Views().Values())...)
+}
 
 // Doubt asks for a check because an update may leave a view wrong. It does not block. An application may cause such updates all the time,
 // so the check waits until the previous one is a day old.
