@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/planner/access"
+	"github.com/helenusdb/helenus/storage/smallfile"
 	"github.com/helenusdb/helenus/storage/undo"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -155,6 +156,31 @@ func (a *admission) finish(ctx context.Context, n *node.Node, beforeWait func() 
 		if err := errors.Join(beforeWait(), backoff.Sleep(ctx, askAgain)); err != nil {
 			return err
 		}
+	}
+}
+
+// restoreArchive replays the archived commit log. If that brings roles, logins may have been turned on since the snapshot.
+func (a *admission) restoreArchive(ctx context.Context, n *node.Node, beforeWait func() error) error {
+	before := n.Tables.NewestRole()
+	if err := restoreArchive(ctx, a.cfg, n, a.node.Log); err != nil {
+		return err
+	}
+	if !a.cfg.LoginsUnnamed() || n.Tables.NewestRole() <= before {
+		return nil
+	}
+	if err := a.inherit(nil); err != nil {
+		return err
+	}
+	return a.finish(ctx, n, beforeWait)
+}
+
+// keepPassword is called if a start is stopped before the node has opened. If that start had a first password, the next one keeps the logins.
+func (a *admission) keepPassword() {
+	if a.cfg.Superuser.Password == "" || a.node.Dir == "" || !vfs.Exists(a.node.FS, smallfile.Format.Path(a.node.Dir)) {
+		return
+	}
+	if err := a.cfg.RememberProtections(a.node.FS, a.node.Dir); err != nil {
+		a.node.Log.Warn("The node cannot record which security settings are on", slog.Any("reason", err))
 	}
 }
 

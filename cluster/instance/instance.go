@@ -279,6 +279,9 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		if o.Peers != nil {
 			_ = o.Peers.Listener.Close() // the node may have closed it already
 		}
+		if ctx.Err() != nil {
+			admission.keepPassword()
+		}
 		if errors.Is(err, metadata.ErrRemoved) && o.Dir != "" {
 			return errors.Join(err, migration.DeleteLogin(o.FS, o.Dir))
 		}
@@ -289,7 +292,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	}
 	warnIfOpen(cfg, o)
 	if !f.Memory {
-		if err := restoreArchive(ctx, cfg, r.Node, r.log); err != nil {
+		if err := admission.restoreArchive(ctx, r.Node, r.listenEarly); err != nil {
 			return err
 		}
 	}

@@ -49,6 +49,7 @@ func startLogins(
 			return err
 		}
 		tasks.Go(func() { roles.WarnOfUnusedPassword(ctx) })
+		tasks.Go(func() { roles.WarnOfNoRole(ctx) })
 		if !done {
 			native.log.Info("The default role can't be checked yet: other nodes that hold the roles do not answer")
 			tasks.Go(func() { ensureLater(ctx, roles, native.log) })

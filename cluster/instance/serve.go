@@ -318,7 +318,8 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		Authorize: cfg.Authorizer == "CassandraAuthorizer", Settings: cfg.Access.WithCaches(cfg.Tuning), Datacenters: n.Datacenters,
 		First: access.FirstRole{
 			Name: cfg.Superuser.Name, Password: cfg.Superuser.Password, Exists: cfg.KeptLogins(), Alone: !n.HasPeers(),
-			Awaited: cfg.Protections.AwaitsRoles,
+			// In a cluster that was founded with a password, the founder creates the first role.
+			Awaited: cfg.Protections.AwaitsRoles || n.HasPeers() && n.Schemas.AuthFollowsRing(),
 		},
 
 		CIDRModeNamed: cfg.CIDRModeNamed, Locked: native.insight.RoleLocked, Changed: func() { wake.Up(rolesChanged) },

@@ -162,12 +162,7 @@ func (m *Manager) ensureSuperuser(ctx context.Context, loopback bool, timestamp 
 		return err
 	}
 	// The first role can seem to be missing just after a new node has taken its range. The default account must not take its place.
-	first := m.o.First
-	if !ok && first.isOwn() {
-		return nil
-	}
-	if !ok && (first.Exists && !first.Alone || first.Awaited && first.Password == "") {
-		m.warnOfNoRole(ctx)
+	if first := m.o.First; !ok && (first.isOwn() || first.Exists && !first.Alone || first.Awaited && first.Password == "") {
 		return nil
 	}
 	if !ok {

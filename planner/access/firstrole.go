@@ -6,10 +6,12 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // FirstRole is a superuser that a cluster begins with, in place of the default one.
@@ -19,8 +21,8 @@ type FirstRole struct {
 	Exists bool
 	// Alone says that the cluster has no other node, so that a role which this node lacks is gone.
 	Alone bool
-	// Awaited says that the node is restored from a snapshot with logins. The roles may lie on nodes that have yet to join, so the node
-	// creates the default account only if Password asks for it.
+	// Awaited says that other nodes will bring or create the roles, as after the restore of a snapshot with logins. The node then creates
+	// the default account only if Password asks for it.
 	Awaited bool
 }
 
@@ -127,20 +129,21 @@ func (m *Manager) PutRole(ctx context.Context, name, password string, login, sup
 	return err
 }
 
-// noRoleAdvice tells the operator of a cluster with logins and without any role what to do.
-const noRoleAdvice = "If the nodes that hold the roles are being restored, start them. Otherwise create a superuser: " +
-	`nodetool resetpassword cassandra "$(helenus hash-password -p PASSWORD)"`
-
 // HasRoles reports whether the cluster has any role.
 func (m *Manager) HasRoles(ctx context.Context) (bool, error) {
 	rows, err := m.own.ask(ctx, "SELECT role FROM system_auth.roles LIMIT 1")
 	return len(rows) > 0, err
 }
 
-// warnOfNoRole says nothing if the roles cannot be read.
-func (m *Manager) warnOfNoRole(ctx context.Context) {
-	if some, err := m.HasRoles(ctx); err == nil && !some && m.o.Log != nil {
-		m.o.Log.Warn("The node finds no role, so nobody can log in. " + noRoleAdvice)
+// WarnOfNoRole logs a warning if the cluster has no role, and does not get one soon. It says nothing if the roles cannot be read.
+func (m *Manager) WarnOfNoRole(ctx context.Context) {
+	hasNone := func() bool {
+		some, err := m.HasRoles(ctx)
+		return err == nil && !some
+	}
+	if m.o.Log != nil && hasNone() && backoff.Sleep(ctx, 10*time.Second) == nil && hasNone() {
+		m.o.Log.Warn("The node finds no role, so nobody can log in. If the nodes that hold the roles are being restored, start them. " +
+			`Otherwise create a superuser: nodetool resetpassword cassandra "$(helenus hash-password -p PASSWORD)"`)
 	}
 }
 

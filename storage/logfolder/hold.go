@@ -59,7 +59,7 @@ func (h *Hold) take() error {
 	if next.from == nil {
 		return nil
 	}
-	if err := p.move(next.from, h.log); err != nil {
+	if err := p.move(next.from, next.at.hasLastStart && next.at.mark.found(), h.log); err != nil {
 		return fmt.Errorf("moving the commit log from %s to %s: %w", next.from.dir, p.Log, err)
 	}
 	h.log.Info("Moved the commit log", slog.String("from", next.from.dir), slog.String("to", p.Log))

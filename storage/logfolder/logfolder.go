@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -245,6 +246,9 @@ func (p *pair) refuseUnusable(err error) error {
 }
 
 func (p *pair) ownLogAdvice() string {
+	if target, _ := os.Readlink(vfs.Native(p.inside())); target != "" && p.linked == "" { // most folders have no link
+		return "remove the link, so that this data folder gets a log of its own:\n  rm " + shellword.Quote(p.inside())
+	}
 	return "give this data folder a log of its own:\n  HELENUS_COMMITLOG_DIRECTORY=" + p.inside()
 }
 

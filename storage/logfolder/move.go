@@ -18,8 +18,9 @@ import (
 // IsLogFile reports whether a file of this name is a part of a commit log.
 func IsLogFile(name string) bool { return commitlog.IsSegment(name) || name == archive.JournalName }
 
-// move brings the node's log from another folder into p.Log. The old log stays whole until the data folder names the new one.
-func (p *pair) move(from *contents, log *slog.Logger) error {
+// move brings the node's log from another folder into p.Log. The old log stays whole until the data folder names the new one. It
+// stays for good if "isCopied" says that p.Log had a copy of it before: the data folder is then a copy too, whose original needs that log.
+func (p *pair) move(from *contents, isCopied bool, log *slog.Logger) error {
 	// The newest segment comes first. So a broken move leaves a gap, which a replay notices, and no log that seems to end early.
 	names := slices.Clone(from.own)
 	slices.Reverse(names)
@@ -38,6 +39,10 @@ func (p *pair) move(from *contents, log *slog.Logger) error {
 	next.Dir, next.Relative = here.Dir, here.Relative
 	if err := vfs.InOrder(func() error { return p.saveMark(next.Starts[0]) }, func() error { return p.savePlace(next) }); err != nil {
 		return err
+	}
+	if isCopied {
+		log.Info("The commit log also stays in its former folder, in case the original of this copy needs it", slog.String("folder", from.dir))
+		return nil
 	}
 	err := vfs.RemoveAll(p.FS, history)
 	for _, name := range slices.Concat(names, from.empty, []string{smallfile.LogMark.Name, smallfile.LogLockName}) {

@@ -181,6 +181,11 @@ func (f *Data) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) error
 			return fmt.Errorf("system_schema.%s: %w", table, err)
 		}
 	}
+	// A snapshot of Helenus carries its schema in a row of its own form.
+	if slices.ContainsFunc(records["keyspaces"], func(k schema.Record) bool { return k["replication"] == nil }) {
+		return errors.New("these are not Cassandra's files, because a keyspace has no replication. For a snapshot of Helenus, " +
+			"start a node with that folder as its data folder")
+	}
 	f.scylla = len(of["scylla_tables"]) > 0
 	return f.takeSchema(records)
 }

@@ -40,6 +40,11 @@ func (ops *Service) RestoreLog(ctx context.Context, goal archive.Point, segments
 	return stats, err
 }
 
+// NewestRole returns the greatest timestamp in this node's rows of roles.
+func (ops *Service) NewestRole() int64 {
+	return ops.opts.Engine.MaxTimestamp(schema.TableID(foreign.AuthKeyspace, "roles"))
+}
+
 const hiddenAdvice = "To get those values, import into a new table that has the same columns. To go without them, run nodetool import --skip-dropped"
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.

@@ -128,7 +128,9 @@ func TestRestoredNodeAwaitsRoles(t *testing.T) {
 			}
 			m.stop()
 		}
-		said, _ := site.ToolAt(harness.Context(t), m.start(m, logins).host+":7199", "checkup")
+		m.start(m, logins)
+		time.Sleep(time.Minute)
+		said, _ := site.ToolAt(harness.Context(t), m.host+":7199", "checkup")
 		if !strings.Contains(said, "has no role") || !strings.Contains(m.log.String(), "nodetool resetpassword") {
 			t.Errorf("checkup or the log does not say that nobody can log in:\n%s", said)
 		}
