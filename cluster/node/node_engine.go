@@ -203,8 +203,8 @@ func (n *Node) startWork(stats *storage.Stats) error {
 	if n.Refills.StartRefills(); n.peers != nil {
 		n.life.Go(n.Members.SettleDebts)
 		n.life.Go(n.ballots.RecoverPromises)
-		n.life.Go(n.Tables.FinishFollowUps)
 	}
+	n.life.Go(n.Tables.FinishFollowUps)
 	if n.opts.Dir != "" {
 		n.clock.SetLeavesNoFiles()
 		n.disks.reserve.Fill()

@@ -95,7 +95,11 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 
 // hasLostMember reports whether a node that had rows has left the ring. The earlier state may be nil.
 func hasLostMember(before, next *metadata.State) bool {
-	return before != nil && slices.ContainsFunc(before.Topology.Nodes(), func(x *ring.Node) bool { return len(x.Tokens) > 0 && next.Node(x.ID) == nil })
+	hasLeft := func(x *ring.Node) bool {
+		now := next.Node(x.ID)
+		return len(x.Tokens) > 0 && (now == nil || len(now.Tokens) == 0)
+	}
+	return before != nil && slices.ContainsFunc(before.Topology.Nodes(), hasLeft)
 }
 
 // forgetTables releases what the node's parts keep about dropped tables. Each part that has state by table id must be named here, or a

@@ -167,7 +167,7 @@ func (ops *Service) queueRepair(t *schema.Table) {
 }
 
 // FinishFollowUps does what earlier runs of the node have left undone, and then the repairs for which no command waits, until the node
-// stops. Only a node that can reach other nodes may call it.
+// stops.
 func (ops *Service) FinishFollowUps() {
 	known := ops.opts.Events.Records()
 	ops.followAll(restarted, sliceutil.Filter(ops.opts.Engine.Tables(), func(t *schema.Table) bool { return known.Millis(tableevents.Imported, t.ID) > 0 }))

@@ -135,6 +135,9 @@ func (ops *Service) Import(ctx context.Context, i operations.Import, t *schema.T
 	if release(); r.Imported > 0 {
 		r.Warning, err = ops.follow(ctx, imported, t)
 	}
+	if err != nil && len(r.Failed) > 0 { // the caller would get only the error
+		err = fmt.Errorf("the import has failed, perhaps after some of its rows, so repeat it. Besides, %w", err)
+	}
 	r.Warning = strings.TrimSpace(strings.Join(append(notes, r.Warning), "\n"))
 	return r, err
 }

@@ -240,7 +240,7 @@ func (vb *Builder) writeBuildStatus(ctx context.Context, key []byte, status stri
 func (vb *Builder) RefillViews(ctx context.Context, t *schema.Table) error {
 	for _, id := range vb.opts.Cluster.WithViews(t.ID)[1:] {
 		if err := vb.opts.ViewRecords.complete(id, func() error { return vb.opts.Engine.BuildView(ctx, id) }); localdata.UnlessDropped(err) != nil {
-			return fmt.Errorf("the table has the new rows, but a materialized view lacks some until the node has rebuilt it: %w", err)
+			return fmt.Errorf("a materialized view lacks imported rows until the node has rebuilt it: %w", err)
 		}
 	}
 	return nil

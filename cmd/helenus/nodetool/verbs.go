@@ -306,7 +306,7 @@ func scrub(ctx context.Context, c *call) error {
 				c.printf("%s in %s.%s: the lost rows of the token range %s, which has no other replica\n", label, g.Keyspace, g.Table, x)
 			}
 			if len(g.Ranges) > 0 {
-				c.printf("If a backup has these rows, restore %s.%s with --merge before a later backup with --keep removes it.\n", g.Keyspace, g.Table)
+				c.printf("If a backup has these rows of a table, restore it with --merge before a later backup with --keep removes that one.\n")
 			}
 			if g.Harm != "" {
 				c.printf("Warning: %s\n", g.Harm)

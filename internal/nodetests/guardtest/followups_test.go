@@ -75,8 +75,10 @@ func twoNodes(t *testing.T) *followUp {
 }
 
 // oneNode returns a node that has the rows 1 and 2, which are flushed separately. It checks its view only when it is asked to.
+// From its next start it has no seeds, and so no port for other nodes.
 func oneNode(t *testing.T) *followUp {
 	f := newFollowUp(t, "a", true)
+	f.adjust = func(_ *machine, c *config.Config, _ *instance.Options) { c.Seeds = nil }
 	f.run("INSERT INTO k.t (p) VALUES (2)")
 	return f
 }
@@ -242,10 +244,12 @@ func (f *followUp) replayArchive() error {
 			must(f.T, errors.Join(os.WriteFile(copied, nil, 0o600), vfs.WriteFile(m.disk, copied, content)))
 		}
 	}
-	f.adjust = func(_ *machine, c *config.Config, _ *instance.Options) {
+	usual := f.adjust
+	f.adjust = func(m *machine, c *config.Config, o *instance.Options) {
+		usual(m, c, o)
 		c.Archiving.RestoreDirs, c.Archiving.Until = []string{archive}, math.MaxInt64
 	}
-	defer func() { f.adjust = nil }()
+	defer func() { f.adjust = usual }()
 	return f.start()
 }
 
@@ -271,7 +275,7 @@ var rowChanges = map[string]rowChange{
 	"import into the view": {oneNode, func(f *followUp) error {
 		f.run("TRUNCATE k.t")
 		return f.tool("import", "k", "v", f.copySnapshot("v", "incoming"))
-	}, 0, []string{"import"}},
+	}, 0, []string{"import", "start after an import"}},
 	"copy into the view": {oneNode, func(f *followUp) error {
 		f.run("TRUNCATE k.t")
 		f.machines[0].stop()
