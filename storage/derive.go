@@ -202,6 +202,9 @@ func (d *deriver) row(base token.Token, c materialized.Change) error {
 		n := len(d.changes)
 		d.changes = v.Append(d.changes, &d.builder, &d.change)
 		for _, m := range d.changes[n:] {
+			if d.change.Tied {
+				d.doubt(m.Table)
+			}
 			d.bytes += len(m.Key) + len(m.Data)
 			d.derived += len(m.Key) + len(m.Data)
 		}

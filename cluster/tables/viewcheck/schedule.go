@@ -154,12 +154,12 @@ func (c *Checker) untilDue(view schema.UUID) (left time.Duration) {
 	if asked := max(known.suspected, known.differed); asked > known.checked {
 		return min(time.UnixMilli(asked).Sub(now), 0)
 	}
+	if known.doubted > known.checked {
+		return time.UnixMilli(max(known.doubted, known.checked+day.Milliseconds())).Sub(now)
+	}
 	if known.checked == 0 {
 		c.update(view, func(a *attempts) { left = firstDelay - time.Since(a.seen) })
 		return left
-	}
-	if known.doubted > known.checked {
-		return time.UnixMilli(max(known.doubted, known.checked+day.Milliseconds())).Sub(now)
 	}
 	return time.UnixMilli(known.checked).Add(max(c.opts.Settings.AtStart().Duration(tuning.FullRepairInterval), day)).Sub(now)
 }

@@ -1,6 +1,7 @@
 package guardtest
 
 import (
+	"fmt"
 	"path"
 	"regexp"
 	"strings"
@@ -74,6 +75,23 @@ func TestRemovedViewRowIsNoExpiringValue(t *testing.T) {
 			"INSERT INTO k.t (p, v) VALUES (1, 1)", "INSERT INTO k.t (p, v) VALUES (1, 2)")
 		if log := m.stop().start(m, views).log.String(); strings.Contains(log, "longest TTLs") {
 			t.Error(log)
+		}
+	})
+}
+
+// TestViewAfterBackdatedInsert inserts a row beneath a newer value that expires, as a revert does. The view must keep the row.
+func TestViewAfterBackdatedInsert(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		m := newMachine(t, 1)
+		m.start(m, variables("materialized_views_enabled", "true")).must("", createKeyspace,
+			"CREATE TABLE k.t (p int, c int, online boolean, PRIMARY KEY (p, c))",
+			"CREATE MATERIALIZED VIEW k.m AS SELECT p, c FROM k.t WHERE p IS NOT NULL AND c IS NOT NULL PRIMARY KEY (c, p)")
+		time.Sleep(10 * time.Second)
+		m.must("", "UPDATE k.t USING TTL 5 SET online = true WHERE p = 1 AND c = 1",
+			fmt.Sprint("INSERT INTO k.t (p, c) VALUES (1, 1) USING TIMESTAMP ", time.Now().Add(-time.Second).UnixMicro()))
+		time.Sleep(2 * time.Minute)
+		if rows := m.must("", "SELECT p FROM k.m"); len(rows) != 1 {
+			t.Errorf("the view has %d rows", len(rows))
 		}
 	})
 }

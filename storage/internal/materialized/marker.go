@@ -90,6 +90,7 @@ func (v *View) superseding(c *Change, next row.Liveness) row.Liveness {
 	if next.Timestamp = limit; old < limit {
 		next.Timestamp = old + 1
 	}
+	c.Tied = old >= limit
 	// The timestamp does not tell a restore to a point in time when the marker was made, so the TTL must.
 	if next.TTL > 0 {
 		next.TTL = int32(next.Expiry - c.Now)

@@ -57,6 +57,8 @@ type Change struct {
 	Now, Local int64
 	// Purged is the highest timestamp of the tombstones that the base table has purged, or row.NoTimestamp.
 	Purged int64
+	// Tied is set by View.Append if it has had to give a marker the timestamp of the one that the view may have, which can then win.
+	Tied bool
 }
 
 // MaxKey is the maximum length of a partition key and of a clustering value, which SSTables store with 16-bit lengths. Source:
@@ -101,6 +103,7 @@ func (v *View) keyValue(column *schema.Column, key []byte, r *row.Row, e entry) 
 
 // Append appends the view's changes, of which there are none if the view's row stays the same. The mutations share no memory with c.
 func (v *View) Append(dst []request.Mutation, b *request.Builder, c *Change) []request.Mutation {
+	c.Tied = false
 	if !v.matches(c.Key, c.After) {
 		return dst
 	}
