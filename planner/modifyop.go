@@ -23,7 +23,7 @@ const (
 	OpDiscard                   // removes elements from a set or keys from a map, given as a set
 	OpDiscardList               // removes all list elements that occur in Value; reads the list
 	OpSetIndex                  // sets the list element at the index Key; reads the list
-	OpSetKey                    // sets the map entry whose key is Key
+	OpSetKey                    // sets the map entry whose key is Key, or the list element with that path
 	OpSetField                  // sets the user type's field with the number Field
 	OpDelete                    // deletes a whole column
 	OpDeleteIndex               // deletes the list element at the index Key; reads the list
@@ -120,11 +120,14 @@ func (s *scope) setElement(a *ast.Assignment, c *schema.Column) (Operation, erro
 	}
 	o := Operation{Kind: OpSetIndex, Column: c}
 	key := indexOf(specOf(c))
+	keyTerm := a.Key
 	if c.Type.Kind == types.Map {
 		o.Kind, key = OpSetKey, keyOf(specOf(c))
+	} else if path := listPathOf(a.Key); path != nil {
+		o.Kind, key.Type, keyTerm = OpSetKey, types.TTimeuuid, path
 	}
 	var err error
-	if o.Key, err = s.term(a.Key, key); err != nil {
+	if o.Key, err = s.term(keyTerm, key); err != nil {
 		return o, err
 	}
 	o.Value, err = s.term(a.Value, valueOf(specOf(c)))

@@ -28,6 +28,9 @@ type SelectPlan struct {
 	// rows form one group.
 	Group *Grouping
 
+	// Stored is FetchStored or FetchStoredOrDeleted if the statement fetches that, and otherwise 0.
+	Stored What
+
 	Distinct bool
 	// Reversed says that partitions are read in reverse.
 	Reversed bool
@@ -111,6 +114,9 @@ func (s *scope) planSelect(st *ast.Select) (*Plan, error) {
 			return nil, err
 		}
 	} else if err := s.checkSelect(p, st, orders); err != nil {
+		return nil, err
+	}
+	if err := p.planStored(); err != nil {
 		return nil, err
 	}
 	if err := s.applyHints(p, hints, st.Where, options); err != nil {

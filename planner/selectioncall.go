@@ -88,6 +88,9 @@ func (s *scope) callSelectable(e *ast.Call) (selectable, error) {
 	if _, ok := timeFunctions[name]; ok && ks == "" && len(e.Args) == 1 {
 		return s.timeSelectable(name, e.Args[0])
 	}
+	if _, ok := storedFunctions[name]; ok && ks == "system" && len(e.Args) == 0 && !e.Star {
+		return &storedSelectable{s.table, name}, nil
+	}
 	if countsRows(e) {
 		fn, err := s.resolveSelection(ks, "count_rows", nil)
 		return &callSelectable{s: s, fn: fn, star: true}, err

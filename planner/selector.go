@@ -18,6 +18,9 @@ const (
 	FetchWritetime         // bigint, microseconds; for a multi-cell column a list with one per element
 	FetchMaxWritetime      // bigint
 	FetchTTL               // int, remaining seconds; for a multi-cell column a list
+	// These two describe the whole row, as a value of stored.Type. Their column is the first of the partition key.
+	FetchStored
+	FetchStoredOrDeleted
 )
 
 // Part says which part of a column a selection needs: all of it, an element, a slice or a field. A read of the column's value may return

@@ -40,6 +40,7 @@ type Backend struct {
 // Statements look for these interfaces at run time, and would silently do without them.
 var _ interface {
 	exec.Router
+	exec.StoredReader
 	exec.Splitter
 	exec.TimestampReader
 	exec.UnsyncedWriter

@@ -237,13 +237,15 @@ func (p *writeParams) prepend(o *planner.Operation, v []byte, b *request.Builder
 	return nil
 }
 
-// entry sets or deletes an entry of a map, or deletes an element of a set.
+// entry sets or deletes an entry of a map or an element of a list, or deletes an element of a set.
 func (p *writeParams) entry(o *planner.Operation, b *request.Builder) error {
 	k, unset, err := o.Key.Eval(p.st.env)
 	isMap := o.Column.Type.Kind == types.Map
 	switch {
 	case err != nil:
 		return err
+	case o.Column.Type.Kind == types.List && len(k) == 0:
+		return cql.Invalidf("The path of a list element must not be null, unset or empty")
 	case unset && isMap:
 		return cql.Invalidf("Invalid unset map key")
 	case unset:

@@ -43,6 +43,9 @@ type selecting struct {
 	// ownFilters are the filters that the coordinator applies itself, to the rows that the replicas return.
 	ownFilters []request.Filter
 
+	// partitionDeletion is nil unless the row was read with its tombstones.
+	partitionDeletion *row.Deletion
+
 	// resumed is the paging state of the previous page, nil for the first.
 	resumed *page
 	// limit, partitionLimit and pageSize count rows, or groups if the statement aggregates. Each is noLimit if it does not apply.
@@ -221,6 +224,15 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 	}
 	if err := s.sink.Begin(s.columns); err != nil {
 		return res, err
+	}
+	if s.plan.Stored != 0 {
+		from, isStored := x.(StoredReader)
+		if !isStored {
+			return res, errNotStored
+		}
+		if some && s.plan.Stored == planner.FetchStoredOrDeleted {
+			return res, s.emitStored(ctx, from, cl)
+		}
 	}
 	if some && s.plan.Nearest != nil {
 		return res, s.rank(ctx, x, cl)

@@ -23,7 +23,14 @@ func (s *selecting) fetch(key []byte, static, r *row.Row) error {
 		var v []byte
 		switch c.Kind {
 		case schema.PartitionKey:
-			v = request.KeyComponent(s.table, key, c.Position)
+			if f.What == planner.FetchValue {
+				v = request.KeyComponent(s.table, key, c.Position)
+				break
+			}
+			var err error
+			if v, err = s.pieces(f.What, static, r); err != nil {
+				return err
+			}
 		case schema.Clustering:
 			if r != nil && c.Position < len(r.Clustering) {
 				v = r.Clustering[c.Position]
