@@ -53,6 +53,11 @@ func (j *loadJob) applyChunk(ctx context.Context, c *chunk) (err error) {
 
 // makeChanges writes the changes, of which there is one for each record of the chunk.
 func (j *loadJob) makeChanges(ctx context.Context, c *chunk, changes []*change) error {
+	isExact := func(i int) bool { return j.load.replay.reverts && changes[i].hasPieces() && changes[i].skipped == "" }
+	present, err := j.readPresent(ctx, changes, accepted(c, isExact))
+	if err != nil {
+		return err
+	}
 	j.reset()
 	var v verdicts
 	for i := 0; i < len(changes) && v.failure == nil; i++ {
@@ -63,6 +68,8 @@ func (j *loadJob) makeChanges(ctx context.Context, c *chunk, changes []*change) 
 			rec.Problem = errors.New(x.skipped)
 		case x.timestamp == unknown:
 			v.judge(rec, j.applyConditionally(ctx, x, rec.Line))
+		case present[i] != nil:
+			v.judge(rec, j.revertPieces(ctx, x, present[i], rec.Line))
 		default:
 			v.judge(rec, j.addChange(ctx, x))
 		}
@@ -110,6 +117,15 @@ func (j *loadJob) findHalfRows(ctx context.Context, c *chunk, changes []*change)
 		case x.kind == deleted && problem == nil:
 			deletions = append(deletions, i)
 		}
+	}
+	if j.load.replay.present != nil {
+		present, err := j.readPresent(ctx, changes, deletions)
+		for _, i := range deletions {
+			if err == nil && present[i] != nil && present[i].isChangedAfter(changes[i]) {
+				reasons[i] = errWrittenMeanwhile
+			}
+		}
+		return reasons, err
 	}
 	query := fmt.Sprintf("SELECT %s FROM %v%s", tableio.Quoted(j.columns[0].Name), j.table, j.row.where)
 	results, err := j.out.ReadAll(ctx, query, sliceutil.Map(deletions, func(i int) []wire.Value { return bound(changes[i].key) }))
@@ -179,11 +195,14 @@ func (j *loadJob) addChange(ctx context.Context, c *change) error {
 		return err
 	}
 	columns, now := c.written(), time.Now().Unix()
-	switch c.kind {
-	case deleted:
+	switch {
+	case c.kind == deleted:
 		j.addDeletion(c, s)
 		return nil
-	case inserted:
+	case c.hasPieces():
+		j.addPieces(j.pieceWrites(c, now), c.timestamp, now)
+		return nil
+	case c.kind == inserted:
 		j.addInsert(&s.timedInsert, s, func(int) bool { return false }, stamp{c.timestamp, longestTTL(c, columns, now)}.values()...)
 	}
 	var whole []int
@@ -196,11 +215,16 @@ func (j *loadJob) addChange(ctx context.Context, c *change) error {
 			return err
 		}
 	}
-	for _, group := range j.groupByStamp(whole) {
+	j.addUpdates(whole)
+	return nil
+}
+
+// addUpdates writes whole values of the current row, with one UPDATE for each distinct stamp.
+func (j *loadJob) addUpdates(columns []int) {
+	for _, group := range j.groupByStamp(columns) {
 		w := j.update(&j.columns[group[0]], j.equalities(group, ", "), j.cells[group[0]].stamp(0), j.valuesOf(group)...)
 		j.add(w.Statement, w.Values)
 	}
-	return nil
 }
 
 func (j *loadJob) valuesOf(columns []int) [][]byte {

@@ -1,6 +1,7 @@
 package bulk
 
 import (
+	"bytes"
 	"fmt"
 	"net"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/harness/site"
 	"github.com/helenusdb/helenus/internal/progressbar"
@@ -29,6 +31,21 @@ type bed struct {
 	said site.Log
 	// user logs in with its name as its password, unless it is "".
 	user string
+	// hidesPieces makes the commands meet a server that does not show its stored rows, such as Cassandra.
+	hidesPieces bool
+}
+
+// onBothServers runs a test with a node that shows its stored rows, and with one that does not.
+func onBothServers(t *testing.T, test func(*testing.T, *bed)) {
+	for _, hides := range []bool{false, true} {
+		t.Run(fmt.Sprint("pieces are hidden: ", hides), func(t *testing.T) {
+			harness.Bubble(t, func(t *testing.T) {
+				b := newBed(t, 1)
+				b.hidesPieces = hides
+				test(t, b)
+			})
+		})
+	}
 }
 
 func newBed(t *testing.T, nodes int) *bed { return newBedWith(t, nodes, "") }
@@ -57,6 +74,14 @@ func (b *bed) server() Server {
 	for _, n := range b.Nodes {
 		host, port, _ := net.SplitHostPort(n.Address().String())
 		s.Targets = append(s.Targets, remote.Target{Host: host, Port: port, Client: client.Options{User: b.user, Password: b.user}, RequestTimeout: time.Minute})
+	}
+	if b.hidesPieces {
+		b.host(&s, func(_ wire.Opcode, body []byte) cql.ErrorCode {
+			if bytes.Contains(body, []byte("system.stored")) || bytes.Contains(body, []byte("system.list_path")) {
+				return cql.CodeInvalid
+			}
+			return 0
+		})
 	}
 	return s
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
@@ -35,7 +36,12 @@ type change struct {
 	key     [][]byte
 	// old and new have an element for each column of the table. An update writes the columns that have both, if they differ.
 	old, new []version
+	// oldMarker and newMarker are versions of markerColumn. They are known only if the line has pieces.
+	oldMarker, newMarker version
 }
+
+// hasPieces reports whether the change is exact: it knows the marker, each expiry, and the paths of lists.
+func (c *change) hasPieces() bool { return c.newMarker.known }
 
 // version is the state of a column before or after a change.
 type version struct {
@@ -43,6 +49,8 @@ type version struct {
 	value []byte
 	// expiry is in Unix seconds, or 0 for never, or unknown for the table's default. It has one number, or one for each element.
 	expiry []int64
+	// paths has the path of each element of a list, if the change has pieces.
+	paths [][]byte
 }
 
 func (t *table) newChange(kind string, timestamp int64, key [][]byte) *change {
@@ -70,7 +78,8 @@ func isSame(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == 
 // written returns the columns that a change writes.
 func (c *change) written() (columns []int) {
 	for i, v := range c.new {
-		if v.known && (c.kind == inserted || c.old[i].known) && !isSame(c.old[i].value, v.value) {
+		differs := !isSame(c.old[i].value, v.value) || c.hasPieces() && !slices.Equal(c.old[i].expiry, v.expiry)
+		if v.known && (c.kind == inserted || c.old[i].known) && differs {
 			columns = append(columns, i)
 		}
 	}
@@ -84,6 +93,7 @@ const revertDelay = 2
 // reverse turns a change into the one that takes it back.
 func (c *change) reverse() {
 	c.old, c.new = c.new, c.old
+	c.oldMarker, c.newMarker = c.newMarker, c.oldMarker
 	if c.timestamp != unknown {
 		c.timestamp += revertDelay
 	}
@@ -104,6 +114,9 @@ const (
 	skippedField   = "(skipped)"
 	witnessField   = "(witness)"
 	keyBytesField  = "(key_bytes)"
+	// These two hold the expiry of the marker, or null if the row has none.
+	oldMarkerField = "(old_marker)"
+	newMarkerField = "(new_marker)"
 )
 
 // changeLayout says which columns the lines of a change file have before and after.
@@ -112,7 +125,13 @@ type changeLayout struct {
 	// id is the table's id as text.
 	id       string
 	old, new []int
+	// pieces says that the lines have markers and the paths of lists.
+	pieces bool
 }
+
+func pathsField(side, column string) string { return side + "_paths(" + column + ")" }
+
+var pathsType = types.ListOf(types.TTimeuuid, true)
 
 func versionFields(side, column string) (value, expiry string) {
 	return side + "(" + column + ")", side + "_expiry(" + column + ")"
@@ -146,11 +165,18 @@ func (l changeLayout) specs() []wire.ColumnSpec {
 			value, expiry := versionFields(side, l.columns[i].Name)
 			add(value, l.columns[i].of)
 			add(expiry, l.columns[i].expiryType())
+			if l.pieces && l.columns[i].isList() {
+				add(pathsField(side, l.columns[i].Name), pathsType)
+			}
 		}
 	}
 	add(kindField, types.TText)
 	addVersions("old", l.old)
 	addVersions("new", l.new)
+	if l.pieces {
+		add(oldMarkerField, types.TBigint)
+		add(newMarkerField, types.TBigint)
+	}
 	if l.needsKeyBytes() {
 		add(keyBytesField, keyBytesType)
 	}
@@ -165,7 +191,7 @@ func (l changeLayout) specs() []wire.ColumnSpec {
 // line returns the values of a change's line. It marks the change as skipped if the line cannot hold one of them.
 func (l changeLayout) line(c *change) [][]byte {
 	check := func(column int, v []byte) {
-		if v != nil && valuetext.IsNull(l.columns[column].of, v) {
+		if hasEmpty(l.columns[column].of, v) {
 			c.skipped = "column " + l.columns[column].Name + " has a value of zero bytes, which JSON cannot hold"
 		}
 		if l.columns[column].of.IsString() && !utf8.Valid(v) {
@@ -180,14 +206,33 @@ func (l changeLayout) line(c *change) [][]byte {
 		for _, i := range columns {
 			check(i, versions[i].value)
 			line = append(line, versions[i].value, l.columns[i].encodeExpiry(versions[i].expiry))
+			if l.pieces && l.columns[i].isList() {
+				line = append(line, pathsType.AppendCollection(nil, versions[i].paths))
+			}
 		}
 	}
 	addVersions(c.old, l.old)
 	addVersions(c.new, l.new)
+	if l.pieces {
+		line = append(line, markerColumn.encodeExpiry(c.oldMarker.expiry), markerColumn.encodeExpiry(c.newMarker.expiry))
+	}
 	if l.needsKeyBytes() {
 		line = append(line, keyBytesType.AppendCollection(nil, sliceutil.Filter(c.key, func(v []byte) bool { return v != nil })))
 	}
 	return append(line, textOrNull(c.skipped), textOrNull(c.witness), numberOrNull(c.timestamp), textOrNull(l.id), []byte(l.String()))
+}
+
+// hasEmpty reports whether a value or any of its parts has zero bytes, although its type is no string or blob.
+func hasEmpty(t *types.Type, v []byte) bool {
+	if valuetext.IsNull(t, v) || len(t.Elems) == 0 {
+		return v != nil && valuetext.IsNull(t, v)
+	}
+	for i, part := range valuetext.Parts(t, v) {
+		if hasEmpty(t.Elems[i%len(t.Elems)], part) {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *column) encodeExpiry(expiry []int64) []byte {
@@ -253,6 +298,8 @@ func newChangeReader(t *table, id string, converter *valuetext.Converter) *chang
 			return nil
 		},
 	}
+	r.addMarker(oldMarkerField, func(c *change) *version { return &c.oldMarker })
+	r.addMarker(newMarkerField, func(c *change) *version { return &c.newMarker })
 	for i, of := range t.columns {
 		if of.IsKey() {
 			r.setters[of.Name] = func(c *change, d valuetext.Datum) (err error) {
@@ -278,6 +325,35 @@ func (r *changeReader) addVersion(side string, column int, of func(*change) *ver
 		of(c).expiry, err = r.converter.AppendIntegers(nil, d, unknown)
 		return err
 	}
+	r.setters[pathsField(side, r.columns[column].Name)] = func(c *change, d valuetext.Datum) error {
+		list, err := r.converter.Append(nil, pathsType, d)
+		of(c).paths = valuetext.Parts(pathsType, list)
+		return err
+	}
+}
+
+func (r *changeReader) addMarker(field string, of func(*change) *version) {
+	r.setters[field] = func(c *change, d valuetext.Datum) (err error) {
+		marker := of(c)
+		marker.known = true
+		if !r.converter.IsNull(types.TBigint, d) {
+			marker.value = []byte{}
+			marker.expiry, err = r.converter.AppendIntegers(nil, d, 0)
+		}
+		return err
+	}
+}
+
+// checkPaths returns an error unless each element of a list has a path, because a person may have edited the line.
+func (r *changeReader) checkPaths(c *change) error {
+	for i, of := range r.columns {
+		for _, v := range []version{c.old[i], c.new[i]} {
+			if of.isList() && len(v.paths) < len(valuetext.Parts(of.of, v.value)) {
+				return fmt.Errorf("column %s has more elements than paths", of.Name)
+			}
+		}
+	}
+	return nil
 }
 
 func (r *changeReader) value(column int, d valuetext.Datum) ([]byte, error) {
@@ -321,7 +397,8 @@ func (r *changeReader) read(rec *rowfile.Record) (*change, error) {
 		if set == nil {
 			return nil, fmt.Errorf("%v has no column for the field %s", r, name)
 		}
-		if err := set(c, rec.Values[i]); err != nil {
+		// The values of a skipped line may be unreadable. Its reason stands after them.
+		if err := set(c, rec.Values[i]); err != nil && (c.skipped == "" || strings.HasPrefix(name, "(")) {
 			return nil, fmt.Errorf("field %s: %w", name, err)
 		}
 	}
@@ -335,6 +412,9 @@ func (r *changeReader) read(rec *rowfile.Record) (*change, error) {
 	}
 	if c.kind == staticDeleted || c.kind == staticInserted {
 		c.kind = updated
+	}
+	if c.hasPieces() && c.skipped == "" {
+		return c, r.checkPaths(c)
 	}
 	return c, nil
 }

@@ -61,12 +61,27 @@ func (j *loadJob) conditional(c *change, s *scope) (text string, values []wire.V
 	}
 	columns, now := c.written(), time.Now().Unix()
 	var statements []string
-	switch {
-	case c.kind == inserted:
+	insert := func(condition string, ttl int64) {
 		names := sliceutil.Map(j.columns[:s.keys], func(c column) string { return c.Name })
-		statements = append(statements, fmt.Sprintf("INSERT INTO %s (%s) VALUES (?%s) IF NOT EXISTS USING TTL ?",
-			j.name, tableio.Quoted(names...), strings.Repeat(", ?", len(names)-1)))
-		values = append(slices.Clone(key), stamp{unknown, longestTTL(c, columns, now)}.values()[1])
+		statements = append(statements, fmt.Sprintf("INSERT INTO %s (%s) VALUES (?%s)%s USING TTL ?",
+			j.name, tableio.Quoted(names...), strings.Repeat(", ?", len(names)-1), condition))
+		values = append(slices.Clone(key), stamp{unknown, ttl}.values()[1])
+	}
+	var marker []pieceWrite
+	if c.hasPieces() {
+		marker = sliceutil.Filter(j.pieceWrites(c, now), func(w pieceWrite) bool { return w.of == markerColumn })
+	}
+	switch {
+	case c.hasPieces() && len(columns) > 0: // the condition tests every column, and the caller has just read the row
+		if len(marker) > 0 {
+			insert("", marker[0].ttlAt(now))
+		}
+	case c.hasPieces() && c.kind == inserted && len(marker) > 0:
+		insert(" IF NOT EXISTS", marker[0].ttlAt(now))
+	case c.hasPieces():
+		return "", nil, errors.New("only the row's own TTL has changed, which a conditional statement cannot write")
+	case c.kind == inserted:
+		insert(" IF NOT EXISTS", longestTTL(c, columns, now))
 		condition, olds = "", nil
 	case !exists && c.witness == "":
 		return "", nil, errors.New("it has no value by which a condition could tell that it still exists")
@@ -93,7 +108,8 @@ func (j *loadJob) conditional(c *change, s *scope) (text string, values []wire.V
 func (t *table) condition(c *change) (clause string, olds []wire.Value, exists bool) {
 	var tested []int
 	for i, v := range c.old {
-		if v.known {
+		// A line has nulls for the columns of the other scope.
+		if v.known && (!c.hasPieces() || t.columns[i].scope == t.scopeOf(c.key)) {
 			tested, olds = append(tested, i), append(olds, wire.Value{Bytes: v.value})
 			exists = exists || v.value != nil
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tablewatch"
+	"github.com/helenusdb/helenus/cql/stored"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/backoff"
@@ -66,6 +67,8 @@ type copying struct {
 	// floors is the result of readDrops for the target, and merges is that of mergesRows.
 	floors []int64
 	merges bool
+	// keepsPaths says that both tables show the paths of lists.
+	keepsPaths bool
 	// watch is nil in a dry run.
 	watch *tablewatch.Watch
 }
@@ -124,8 +127,6 @@ func (r *copying) plan(ctx context.Context, from, to *source) (_ *scan, err erro
 		err = from.checkWritable()
 	case to.order != nil:
 		err = fmt.Errorf("%v is transactional, and ignores the write times by which its later writes would win. If it is idle, use helenus unload and load", to)
-	case len(from.values(&from.row)) == 0 && !r.PartialTimes:
-		err = fmt.Errorf("CQL does not show the TTLs of rows that have only their key, as in %v, %s", from, partialTimesAdvice)
 	}
 	if err := cmp.Or(err, to.checkWritable(), from.checkUnmasked(ctx), to.checkUnmasked(ctx)); err != nil {
 		return nil, err
@@ -141,6 +142,9 @@ func (r *copying) plan(ctx context.Context, from, to *source) (_ *scan, err erro
 	}
 	r.merges = r.mergesRows()
 	r.rows.addStamps(from.values(&from.row, &from.partition))
+	if err := r.planPieces(ctx, from, to); err != nil {
+		return nil, err
+	}
 	queries, err := r.rows.prepare(ctx, "")
 	s := &scan{queries: queries, newJob: func(j *unloadJob, number int) scanJob {
 		j.reader.Sieve = r.rows.sieve
@@ -152,6 +156,19 @@ func (r *copying) plan(ctx context.Context, from, to *source) (_ *scan, err erro
 	s.columns = append(s.columns, wire.ColumnSpec{Name: skippedField, Type: types.TText})
 	s.job = fingerprint(from.session.Server.Cluster, from.id, r.To.Targets[0].Address(), to.id, queries, r.Where.NullTests, fmt.Sprint(r.derived), r.PartialTimes)
 	return s, err
+}
+
+// planPieces selects the markers and paths of the source's rows. Without them it refuses a table that has only keys.
+func (r *copying) planPieces(ctx context.Context, from, to *source) (err error) {
+	if err = r.rows.addPieces(ctx); err != nil {
+		return err
+	}
+	if r.rows.storedAt > 0 {
+		r.keepsPaths, err = to.showsPieces(ctx)
+	} else if len(from.values(&from.row)) == 0 && !r.PartialTimes {
+		err = fmt.Errorf("the server does not show the TTLs of rows that have only their key, as in %v, %s", from, partialTimesAdvice)
+	}
+	return err
 }
 
 // copyJob copies some token ranges. It passes the rejected rows on to the file, and its tally counts the others.
@@ -169,6 +186,9 @@ func (j copyJob) close() {
 
 func (j copyJob) readRange(ctx context.Context, query int, state []byte) error {
 	return j.out.eachPage(ctx, query, state, j.rows.specs, func(rows [][][]byte) (lines [][][]byte, copied int, _ error) {
+		if err := j.rows.checkUnmasked(ctx); err != nil {
+			return nil, 0, err
+		}
 		for part := range slices.Chunk(sliceutil.Filter(rows, j.counts), chunkRows) {
 			c := &chunk{records: make([]rowfile.Record, len(part))}
 			if err := j.write(ctx, part, c); err != nil {
@@ -234,9 +254,16 @@ func (j copyJob) stampOf(row [][]byte) stamp {
 }
 
 func (j copyJob) add(ctx context.Context, row [][]byte, afterDrops bool) error {
+	pieces, marker, err := j.piecesOf(row)
+	if err != nil {
+		return err
+	}
 	w, whole := j.writer, j.stampOf(row)
+	if marker != nil && whole == j.bare {
+		whole = *marker
+	}
 	if whole.time == unknown && !j.PartialTimes {
-		return skipError{errors.New("CQL does not show the TTL of a row that has only its key, " + partialTimesAdvice)}
+		return skipError{errors.New("the server does not show the TTL of a row that has only its key, " + partialTimesAdvice)}
 	}
 	if d := j.rows.overflow(row, j.derived); d != nil {
 		return skipError{errors.New(overflowReason(&w.columns[d.column]))}
@@ -249,6 +276,9 @@ func (j copyJob) add(ctx context.Context, row [][]byte, afterDrops bool) error {
 		if afterDrops {
 			c.times = sliceutil.Map(c.times, func(time int64) int64 { return max(time, j.floors[d.column]) })
 		}
+		if j.keepsPaths && d.from >= 0 && w.columns[d.column].isList() && j.rows.columns[d.from].isList() {
+			c.paths = sliceutil.Map(pieces.Cells(j.rows.columns[d.from].Name), func(p stored.Piece) []byte { return p.Path })
+		}
 		if c.value.Bytes != nil {
 			w.cells[d.column] = c
 		}
@@ -257,5 +287,25 @@ func (j copyJob) add(ctx context.Context, row [][]byte, afterDrops bool) error {
 	if err != nil || j.Preview != nil {
 		return err
 	}
+	if j.rows.storedAt > 0 && s == &w.row {
+		return w.addMarked(ctx, marker, whole)
+	}
 	return w.addTimed(ctx, s, whole)
+}
+
+// piecesOf returns the stored row of the source, and the stamp of its marker. Each is nil if there is none, or if the server does not show it.
+func (j copyJob) piecesOf(row [][]byte) (stored.Row, *stamp, error) {
+	if j.rows.storedAt == 0 {
+		return nil, nil, nil
+	}
+	pieces, err := stored.Parse(row[j.rows.storedAt])
+	m := pieces.Marker()
+	if m == nil {
+		return pieces, nil, err
+	}
+	marker := &stamp{time: m.Time}
+	if m.Expiry > 0 {
+		marker.ttl = max(m.Expiry-time.Now().Unix(), 1)
+	}
+	return pieces, marker, err
 }

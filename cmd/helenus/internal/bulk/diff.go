@@ -30,13 +30,17 @@ type Differences struct {
 	Listed, Unlisted int64
 	// Kinds counts the lines that are not skipped.
 	Kinds Kinds
+	// LeftOut counts the rows that differ only because of writes outside of the span. It is 0 unless the server shows its stored rows.
+	LeftOut int64
 }
 
 // side is one table of a Diff.
 type side struct {
 	// scanned reads the compared values of many rows, and looked reads one row again, with its stamps.
 	scanned, looked *selection
-	queries         []string
+	// whole is nil unless the diff compares pieces. It reads one row again with its deletions.
+	whole   *selection
+	queries []string
 	// derived says where the rows of both selections have the target's key and compared columns.
 	derived []derived
 }
@@ -71,7 +75,8 @@ func (d *Diff) Run(ctx context.Context) (found Differences, err error) {
 	}
 	u := &Unload{Server: from.load.Server, Format: rowfile.Format{Name: rowfile.JSON}, Scale: DecimalStrings, Destination: d.Destination, scan: s}
 	found.Listed, err = u.Run(ctx)
-	found.Kinds = s.kinds
+	found.Kinds, found.LeftOut = s.kinds, s.kinds[otherTimes]
+	delete(found.Kinds, otherTimes)
 	if r.order == nil && r.sourceKey == nil {
 		found.Unlisted = max(s.tally, 0)
 	}
@@ -91,7 +96,7 @@ func (r *comparing) plan(ctx context.Context, from, to *source) (_ *scan, err er
 	if to.row.insert.Counts && !r.Until.IsZero() {
 		return nil, errors.New("--between does not go with counters, whose write times are not known")
 	}
-	if err := cmp.Or(from.checkUnmasked(ctx), to.checkUnmasked(ctx), r.from.plan(ctx, from, to.table, r.Set, r.Columns, r.Where)); err != nil {
+	if err := cmp.Or(from.checkUnmasked(ctx), to.checkUnmasked(ctx), r.from.project(ctx, from, to.table, r.Set, r.Columns, r.Where)); err != nil {
 		return nil, err
 	}
 	compared := sliceutil.Map(r.from.derived[to.row.keys:], func(d derived) int { return d.column })
@@ -103,10 +108,16 @@ func (r *comparing) plan(ctx context.Context, from, to *source) (_ *scan, err er
 		r.backdated = at.Add(-undo.Slack).UnixMicro()
 	}
 	names := sliceutil.Map(r.from.derived, func(d derived) string { return to.columns[d.column].Name })
-	if err := r.to.plan(ctx, to, to.table, nil, names, r.Where); err != nil {
+	if err := r.to.project(ctx, to, to.table, nil, names, r.Where); err != nil {
 		return nil, err
 	}
-	r.layout = changeLayout{to.table, to.idText(), compared, compared}
+	r.layout = changeLayout{table: to.table, id: to.idText(), old: compared, new: compared}
+	if err := r.planPieces(ctx, from, to); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(r.from.prepare(ctx, r.layout.pieces), r.to.prepare(ctx, r.layout.pieces)); err != nil {
+		return nil, err
+	}
 	if r.order, err = r.planOrder(ctx); err != nil {
 		return nil, err
 	}
@@ -119,7 +130,8 @@ func (r *comparing) plan(ctx context.Context, from, to *source) (_ *scan, err er
 	return s, nil
 }
 
-func (s *side) plan(ctx context.Context, src *source, target *table, set []clause.Assignment, names []string, where clause.Filter) (err error) {
+// project selects the compared values.
+func (s *side) project(ctx context.Context, src *source, target *table, set []clause.Assignment, names []string, where clause.Filter) (err error) {
 	if s.scanned, err = src.newSelection(where); err != nil {
 		return err
 	}
@@ -129,8 +141,18 @@ func (s *side) plan(ctx context.Context, src *source, target *table, set []claus
 	if names == nil {
 		s.addNulls(target)
 	}
-	s.looked = new(*s.scanned)
-	s.looked.selectors, s.looked.stamps = slices.Clone(s.scanned.selectors), slices.Clone(s.scanned.stamps)
+	return nil
+}
+
+// prepare completes the selections.
+func (s *side) prepare(ctx context.Context, pieces bool) (err error) {
+	src := s.scanned.source
+	if pieces {
+		s.whole = s.scanned.clone()
+		s.whole.deletedAt = s.whole.add(deletedSelector)
+		s.scanned.storedAt = s.scanned.add(storedSelector)
+	}
+	s.looked = s.scanned.clone()
 	s.looked.addStamps(sliceutil.Filter(src.values(&src.row, &src.partition), func(i int) bool {
 		// Before version 5.0, Cassandra does not tell the stamps of elements.
 		return !src.row.insert.Counts && (!src.columns[i].multiCell || src.session.Server.Release >= "5")

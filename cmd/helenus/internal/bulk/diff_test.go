@@ -31,14 +31,15 @@ func (b *bed) differs(d *Diff, want Differences) {
 func TestRandomTablesAreCopiedAndReverted(t *testing.T) {
 	for seed := range harness.Seeds(t, harness.ByTier(1, 1, 100)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			harness.Bubble(t, func(t *testing.T) {
-				b := newBed(t, 1)
+			onBothServers(t, func(_ *testing.T, b *bed) {
 				definition, times := (&generator{Rand: harness.Rand(seed), bed: b}).table(12)
 				b.run("CREATE TABLE k.target " + definition)
 				c := b.copy("source", "target", "")
 				rows := int64(len(b.run("SELECT p FROM k.source").Rows))
-				b.counts(c, rows-1, 1)
-				c.PartialTimes, c.Rejects = true, b.path("other")
+				if b.hidesPieces {
+					b.counts(c, rows-1, 1)
+					c.PartialTimes, c.Rejects = true, b.path("other")
+				}
 				b.counts(c, rows, 0)
 				b.compare("copy", "*")
 				b.compare("times", strings.Join(times, ", "))
@@ -96,8 +97,7 @@ func TestDiffUnderEachKey(t *testing.T) {
 
 // TestUndoWithinWindow takes back the writes of one minute, and keeps those before and after it.
 func TestUndoWithinWindow(t *testing.T) {
-	harness.Bubble(t, func(t *testing.T) {
-		b := newBed(t, 1)
+	onBothServers(t, func(_ *testing.T, b *bed) {
 		b.run("CREATE TABLE k.old (p int PRIMARY KEY, a text, b text)", "CREATE TABLE k.t (p int PRIMARY KEY, a text, b text)")
 		for p := range 6 {
 			b.run(fmt.Sprintf("INSERT INTO k.t (p, a, b) VALUES (%d, 'first', 'first')", p))
@@ -111,10 +111,14 @@ func TestUndoWithinWindow(t *testing.T) {
 		d.Until = time.Now().Add(time.Second)
 		time.Sleep(time.Minute)
 		b.run("UPDATE k.t SET a = 'later' WHERE p IN (1, 4, 8)", "DELETE FROM k.t WHERE p IN (2, 5)")
-		b.differs(d, Differences{Listed: 7})
+		var deletedLater int64 // only stored rows tell that these are none of the revert's business
+		if b.hidesPieces {
+			deletedLater = 2
+		}
+		b.differs(d, Differences{Listed: 5 + deletedLater})
 		r := b.revert("t", "diff")
 		r.Only = AllKinds
-		b.counts(r, 5, 2)
+		b.counts(r, 5, deletedLater)
 		b.shows("SELECT JSON * FROM k.t", `{"p": 0, "a": "first", "b": "earlier"}
 {"p": 1, "a": "later", "b": "first"}
 {"p": 3, "a": "first", "b": "first"}

@@ -1,6 +1,7 @@
 package bulk
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -55,8 +56,16 @@ func (j *diffJob) readRange(ctx context.Context, query int, state []byte) error 
 			}
 			tally += n
 		}
-		return j.lines, tally, nil
+		return j.lines, tally, j.checkLines(ctx)
 	})
+}
+
+// checkLines returns an error if the lines may have masks in place of values.
+func (j *diffJob) checkLines(ctx context.Context) error {
+	if len(j.lines) == 0 {
+		return nil
+	}
+	return cmp.Or(j.from.scanned.checkUnmasked(ctx), j.to.scanned.checkUnmasked(ctx))
 }
 
 // lookupsAtOnce limits the rows that a job has asked for by their keys, and so their memory.
@@ -87,8 +96,11 @@ func lookUp(ctx context.Context, link *tableio.Link, q *selection, s *scope, key
 
 func sameKey(a, b [][]byte) bool { return slices.EqualFunc(a, b, isSame) }
 
-// agree reports whether two rows have the same values.
+// agree reports whether two rows have the same values, and the same pieces if those are compared.
 func (r *comparing) agree(old, row [][]byte) bool {
+	if r.layout.pieces && !haveSamePieces(old[r.from.scanned.storedAt], row[r.to.scanned.storedAt]) {
+		return false
+	}
 	return slices.EqualFunc(r.from.derived, r.to.derived, func(a, b derived) bool { return isSame(old[a.at], row[b.at]) })
 }
 
@@ -144,6 +156,9 @@ func (j *diffJob) readBoth(ctx context.Context, sourceKey, key [][]byte, inSourc
 
 // confirm adds the lines for a suspect, if it still differs.
 func (j *diffJob) confirm(ctx context.Context, sourceKey, key [][]byte) error {
+	if j.layout.pieces {
+		return j.confirmPieces(ctx, sourceKey, key)
+	}
 	t, from := j.layout.table, j.from.looked
 	old, row, err := j.readBoth(ctx, sourceKey, key, &from.row, &t.row)
 	if err != nil {
@@ -164,6 +179,29 @@ func (j *diffJob) confirm(ctx context.Context, sourceKey, key [][]byte) error {
 	j.partition = key[:t.partition.keys]
 	j.add(j.change(old, row, key, &t.partition))
 	return nil
+}
+
+// confirmPieces is confirm for a diff that compares pieces.
+func (j *diffJob) confirmPieces(ctx context.Context, sourceKey, key [][]byte) error {
+	t, from := j.layout.table, j.from.whole
+	compare := func(inSource, inTarget *scope) error {
+		olds, unread := lookUp(ctx, &j.askFrom, from, inSource, sourceKey)
+		rows, err := lookUp(ctx, &j.askTarget, j.to.whole, inTarget, key)
+		if err = cmp.Or(unread, err); err != nil || olds[0] == nil || rows[0] == nil { // a partition with only static values has no row
+			return err
+		}
+		c, leftOut, err := j.changeOfPieces(olds[0], rows[0], key, inTarget)
+		if leftOut {
+			j.out.segment.kinds[otherTimes]++
+		}
+		j.add(c)
+		return err
+	}
+	if err := compare(&from.row, &t.row); err != nil || len(t.values(&t.partition)) == 0 || sameKey(j.partition, key[:t.partition.keys]) {
+		return err
+	}
+	j.partition = key[:t.partition.keys]
+	return compare(&from.partition, &t.partition)
 }
 
 func (j *diffJob) add(c *change) {

@@ -122,8 +122,7 @@ func (j *diffJob) merge(ctx context.Context, query int, state []byte) error {
 		}
 		if err == nil && isNew && (count%pageRows == 0 || len(j.lines) >= lookupsAtOnce) {
 			state, _ = json.Marshal(place) // it has only bytes
-			err = j.out.emit(query, j.lines, 0, position{State: state})
-			j.lines = nil
+			err = j.emit(ctx, query, position{State: state})
 		}
 		for _, c := range next {
 			err = cmp.Or(err, c.advance(ctx))
@@ -132,7 +131,17 @@ func (j *diffJob) merge(ctx context.Context, query int, state []byte) error {
 	if err != nil {
 		return err
 	}
-	return j.out.emit(query, j.lines, 0, position{Done: true})
+	return j.emit(ctx, query, position{Done: true})
+}
+
+// emit passes the lines on to the file.
+func (j *diffJob) emit(ctx context.Context, query int, reached position) error {
+	if err := j.checkLines(ctx); err != nil {
+		return err
+	}
+	lines := j.lines
+	j.lines = nil
+	return j.out.emit(query, lines, 0, reached)
 }
 
 // first returns the cursor whose row comes first, or both if their rows have the same key.

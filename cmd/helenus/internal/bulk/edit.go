@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/clause"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/rowfile"
+	"github.com/helenusdb/helenus/cql/stored"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
@@ -134,6 +135,12 @@ func (r *editing) plan(ctx context.Context, src *source) (_ *scan, err error) {
 	}
 	r.all = src.values(r.scope)
 	r.rows.addStamps(src.values(&src.row, &src.partition))
+	if r.Set == nil && !r.Conditional {
+		if err := r.rows.addPieces(ctx); err != nil {
+			return nil, err
+		}
+		r.layout.pieces = r.rows.storedAt > 0
+	}
 	suffix := ""
 	if r.scope == &src.partition {
 		suffix = " PER PARTITION LIMIT 1"
@@ -197,6 +204,11 @@ func (r *editing) change(row [][]byte, now int64) (*change, error) {
 	for _, d := range r.olds {
 		c.old[d.column] = versionOf(r.rows.cellOf(row, d, &t.columns[d.column], whole), now)
 	}
+	if r.layout.pieces {
+		if err := r.addPieces(c, row); err != nil {
+			return nil, err
+		}
+	}
 	for n, d := range r.assigned {
 		c.kind = updated
 		// A value keeps the TTL of the one that it replaces. Otherwise it expires with those from which it comes, or with its row.
@@ -226,6 +238,20 @@ func (r *editing) change(row [][]byte, now int64) (*change, error) {
 	return c, nil
 }
 
+// addPieces gives the deletion of a row its marker, its exact expiries and the paths of its lists.
+func (r *editing) addPieces(c *change, row [][]byte) error {
+	pieces, err := stored.Parse(row[r.rows.storedAt])
+	if err != nil {
+		return err
+	}
+	c.oldMarker, c.newMarker = markerColumn.join(markerOf(pieces)), markerColumn.join(nil)
+	for _, d := range r.olds {
+		of := &r.layout.columns[d.column]
+		c.old[d.column] = of.join(of.piecesOf(row[d.at], pieces, of.Name))
+	}
+	return nil
+}
+
 // witness returns the name of a column that has a value in a row, and that the edit does not set. It returns "" if there is none.
 func (r *editing) witness(row [][]byte) string {
 	for _, i := range r.all {
@@ -244,6 +270,9 @@ type editJob struct {
 
 func (j editJob) readRange(ctx context.Context, query int, state []byte) error {
 	return j.out.eachPage(ctx, query, state, j.rows.specs, func(rows [][][]byte) (lines [][][]byte, skipped int, _ error) {
+		if err := j.rows.checkUnmasked(ctx); err != nil {
+			return nil, 0, err
+		}
 		now := time.Now().Unix()
 		for _, row := range rows {
 			if !j.rows.passes(row) || (j.scope == &j.rows.row && j.rows.scopeOf(row) != j.scope) {

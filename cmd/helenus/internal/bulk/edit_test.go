@@ -51,6 +51,10 @@ func (b *bed) copy(from, to, set string) *Copy {
 	return &Copy{Pair: b.pair(from, to, set), Rejects: b.path(to + ".rejected")}
 }
 
+func (b *bed) withoutPieces() *bed {
+	return &bed{Site: b.Site, conn: b.conn, dir: b.dir, user: b.user, hidesPieces: true}
+}
+
 type command interface {
 	Run(context.Context) (Counts, error)
 }
@@ -90,7 +94,7 @@ func TestEditKeepsTTLs(t *testing.T) {
 		b.counts(b.edit("t", "gone", "", "a IS NOT NULL AND p < 3"), 2, 0)
 		time.Sleep(1500 * time.Second)
 		b.counts(b.revert("t", "gone"), 2, 0)
-		b.shows("SELECT JSON a, m, l FROM k.t WHERE p = 1", `{"a": null, "m": {"1": 1, "2": 2}, "l": [1, 1]}`)
+		b.shows("SELECT JSON a, m, l FROM k.t WHERE p = 1", `{"a": null, "m": {"1": 1}, "l": [1]}`)
 	})
 }
 
@@ -154,7 +158,7 @@ func TestRefusalsBeforeTheFirstWrite(t *testing.T) {
 			"into itself":          b.copy("t", "t", ""),
 			"--columns names":      b.copy("t", "old", ""),
 			"--set gives it":       b.copy("old", "t", ""),
-			"--partial-times":      b.copy("keys", "old", ""),
+			"--partial-times":      b.withoutPieces().copy("keys", "old", ""),
 			"k.n has counters":     b.copy("old", "n", "n = 1"),
 		} {
 			if _, err := c.Run(harness.Context(t)); err == nil || !strings.Contains(err.Error(), text) {

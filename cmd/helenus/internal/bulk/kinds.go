@@ -15,6 +15,9 @@ const (
 	Updates    = "updates"
 )
 
+// otherTimes is the key under which a running diff counts the rows that --between leaves out.
+const otherTimes = "other times"
+
 // AllKinds lists the kinds of changes.
 var AllKinds = []string{Deletions, Insertions, Updates}
 

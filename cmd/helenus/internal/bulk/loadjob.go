@@ -50,6 +50,8 @@ type cell struct {
 	value wire.Value
 	// times and ttls are empty if the file lacks them. Otherwise they have one number, or one for each element of the value.
 	times, ttls []int64
+	// paths is nil unless the elements of a list are to keep their paths.
+	paths [][]byte
 }
 
 func (t *table) newJob(number int) *loadJob {

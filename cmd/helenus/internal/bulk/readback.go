@@ -13,8 +13,7 @@ import (
 	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
-// The server accepts a write that a newer value or deletion hides, and CQL does not show the time of a deletion. So only a read tells
-// whether a write with an old timestamp has had an effect.
+// The server accepts a write that a newer value or deletion hides. So a read must tell whether a write with an old timestamp has had an effect.
 
 // readBack reads the chosen columns of the rows with the given keys, and passes over a key that is nil. The callback gets the position of each
 // key, and a value for each column of the table, or nil if the row is missing.
@@ -26,7 +25,7 @@ func (j *loadJob) readBack(ctx context.Context, keys [][][]byte, chosen func(col
 				positions = append(positions, n)
 			}
 		}
-		selected := sliceutil.Filter(s.columns, func(i int) bool { return i == 0 || chosen(i) })
+		selected := sliceutil.Filter(s.columns, func(i int) bool { return i < s.keys || chosen(i) })
 		query := "SELECT " + j.quotedNames(selected) + " FROM " + j.name + s.where + " LIMIT 1"
 		for part := range slices.Chunk(positions, lookupsAtOnce) {
 			results, err := j.out.ReadAll(ctx, query, sliceutil.Map(part, func(n int) []wire.Value { return bound(keys[n][:s.keys]) }))
@@ -64,7 +63,7 @@ func (j *loadJob) checkEffects(ctx context.Context, c *chunk, changes []*change)
 	keys, checked := make([][][]byte, len(changes)), make([][]int, len(changes))
 	chosen := make([]bool, len(j.columns))
 	for n, x := range changes {
-		if c.records[n].Problem != nil || x.timestamp == unknown {
+		if c.records[n].Problem != nil || x.timestamp == unknown || x.hasPieces() {
 			continue
 		}
 		// An update has seen that its old values are older than its timestamp. Only a null can stand for a newer deletion.
@@ -85,13 +84,16 @@ func (j *loadJob) checkEffects(ctx context.Context, c *chunk, changes []*change)
 	})
 }
 
-var errStaysDeleted = errors.New("the row stays deleted, because its deletion has a later timestamp")
+var (
+	errStaysDeleted = errors.New("the row stays deleted, because its deletion has a later timestamp")
+	errRowStays     = errors.New("the row stays, because a write to it has a later timestamp")
+)
 
 // revertProblem says how a row differs from what a reversed change has written into the given columns, or returns nil.
 func (t *table) revertProblem(c *change, columns []int, stored [][]byte) error {
 	switch {
 	case c.kind == deleted && stored != nil:
-		return errors.New("the row stays, because a write to it has a later timestamp")
+		return errRowStays
 	case c.kind == deleted:
 		return nil
 	case c.kind == inserted && stored == nil && len(columns) == 0:

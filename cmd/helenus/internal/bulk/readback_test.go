@@ -10,14 +10,14 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // ahead returns the clause for a write by a clock that is a minute ahead.
 func ahead() string { return fmt.Sprint(" USING TIMESTAMP ", time.Now().Add(time.Minute).UnixMicro()) }
 
 func TestRevertListsRowsWithoutEffect(t *testing.T) {
-	harness.Bubble(t, func(t *testing.T) {
-		b := newBed(t, 1)
+	onBothServers(t, func(t *testing.T, b *bed) {
 		const insert = "INSERT INTO %s (p, v) VALUES "
 		b.createBoth("(p int PRIMARY KEY, v int)", insert+"(1, 1)", insert+"(2, null)", insert+"(3, 1)", insert+"(4, 1)", insert+"(5, 1) USING TTL 20")
 		d := b.mistake("DELETE FROM k.t"+ahead()+" WHERE p IN (1, 2)", "UPDATE k.t SET v = 2 WHERE p IN (3, 6)", "DELETE FROM k.t WHERE p IN (4, 5)")
@@ -27,8 +27,11 @@ func TestRevertListsRowsWithoutEffect(t *testing.T) {
 		r := b.revert("t", "diff")
 		r.Only = AllKinds
 		b.counts(r, 2, 4)
-		for reason, want := range map[string]int{"stays deleted": 2, "column v does not have": 1, "the row stays,": 1} {
-			if listed := b.read("diff.revert" + rejectsSuffix); strings.Count(listed, reason) != want {
+		byFastClock := map[bool]string{true: "stays deleted", false: "was deleted in the span"}[b.hidesPieces]
+		for reason, want := range map[string]int{byFastClock: 2, "column v does not have": 1, "the row stays,": 1} {
+			listed := b.read("diff.revert" + rejectsSuffix)
+			hasReason := func(line string) bool { return strings.Contains(line, reason) }
+			if sliceutil.Count(strings.Split(listed, "\n"), hasReason) != want {
 				t.Errorf("%q is not %d times in\n%s", reason, want, listed)
 			}
 		}

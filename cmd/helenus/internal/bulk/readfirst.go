@@ -2,13 +2,17 @@ package bulk
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/tableio"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/bulk/valuetext"
+	"github.com/helenusdb/helenus/cql/stored"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // A continued load writes some rows again. Two kinds of writes would then count twice: the increment of a counter, and a list with a
@@ -79,4 +83,61 @@ func (j *loadJob) completeList(ctx context.Context, of *column, clearing tableio
 		}
 	}
 	return err
+}
+
+// completeByPaths is completeList for a server that takes the paths of elements, which keep them in their order. An application that writes
+// to two tables gives one element two paths. So a stored element with another path stands for the wanted one that has its value and the
+// nearest write time.
+func (j *loadJob) completeByPaths(ctx context.Context, of *column, clearing tableio.Write, wanted []element, paths [][]byte) error {
+	query := fmt.Sprintf("SELECT %s, %s FROM %v%s LIMIT 1", tableio.Quoted(of.Name), storedSelector, j.load.TableName, of.scope.where)
+	res, err := j.out.Execute(ctx, query, j.withKey(of), true)
+	if err != nil {
+		return err
+	}
+	var present []piece
+	if len(res.Rows) > 0 {
+		row, err := stored.Parse(res.Rows[0][1])
+		if err != nil {
+			return err
+		}
+		present = of.piecesOf(res.Rows[0][0], row, of.Name)
+	}
+	// An element that is older than all wanted ones is about to be cleared.
+	oldest := slices.MinFunc(wanted, func(a, b element) int { return cmp.Compare(a.time, b.time) }).time
+	present = slices.DeleteFunc(present, func(p piece) bool { return p.time < oldest-1 })
+
+	j.add(clearing.Statement, clearing.Values)
+	for _, e := range missingElements(wanted, paths, present) {
+		assignment, values := pieceWrite{of: of, path: paths[e.position], to: &piece{value: e.parts[0]}}.assignment()
+		w := j.update(of, assignment, e.stamp, values...)
+		j.add(w.Statement, w.Values)
+	}
+	return nil
+}
+
+// missingElements returns the wanted elements of a list for which no present one with another path stands.
+func missingElements(wanted []element, paths [][]byte, present []piece) []element {
+	isStored, isWanted := map[string]bool{}, map[string]bool{}
+	for _, p := range present {
+		isStored[string(p.path)] = true
+	}
+	unmatched := map[string][]element{}
+	for _, e := range wanted {
+		path, value := string(paths[e.position]), string(e.parts[0])
+		if isWanted[path] = true; !isStored[path] {
+			unmatched[value] = append(unmatched[value], e)
+		}
+	}
+	matched := map[int]bool{}
+	for _, p := range present {
+		candidates := unmatched[string(p.value)]
+		if isWanted[string(p.path)] || len(candidates) == 0 {
+			continue
+		}
+		distance := func(e element) int64 { return max(e.time-p.time, p.time-e.time) }
+		nearest := slices.MinFunc(candidates, func(a, b element) int { return cmp.Compare(distance(a), distance(b)) })
+		matched[nearest.position] = true
+		unmatched[string(p.value)] = slices.DeleteFunc(candidates, func(e element) bool { return matched[e.position] })
+	}
+	return sliceutil.Filter(wanted, func(e element) bool { return !matched[e.position] })
 }

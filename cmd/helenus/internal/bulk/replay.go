@@ -17,8 +17,10 @@ import (
 type replay struct {
 	target *source
 	watch  *tablewatch.Watch
-	// reverts says that the changes are taken back. revives is Revert.Revive.
-	reverts, revives bool
+	// reverts says that the changes are taken back. revives is Revert.Revive, and forces is Revert.Force.
+	reverts, revives, forces bool
+	// present reads a row with its pieces, and has each column at its position in the table. It is nil unless the server shows pieces.
+	present *selection
 	// only is Revert.Only.
 	only []string
 	// lookAgainAfter, unless 0, is how long after a deletion a second pass looks for a write that has outlived it.
@@ -33,7 +35,19 @@ const maxChangeLine = 512 << 20
 
 func newReplay(ctx context.Context, target *source) (*replay, error) {
 	watch, _, err := target.watch(ctx)
-	return &replay{target: target, watch: watch}, err
+	if err != nil {
+		return nil, err
+	}
+	r := &replay{target: target, watch: watch}
+	if shows, err := target.showsPieces(ctx); err != nil || !shows {
+		return r, err
+	}
+	r.present = &selection{source: target}
+	for i := range target.columns {
+		r.present.addColumn(i)
+	}
+	r.present.deletedAt = r.present.add(deletedSelector)
+	return r, nil
 }
 
 // loadOf returns the Load that replays a change file.
@@ -76,7 +90,9 @@ func (r *replay) readChange(from *changeReader, rec *rowfile.Record) (*change, e
 		return nil, errors.New("a conditional deletion has no timestamp, so its revert also brings back the rows that the application has deleted " +
 			"or truncated since. --revive accepts that")
 	case c.timestamp == unknown:
-	case from.order != nil:
+	case c.hasPieces() && r.present == nil:
+		return nil, fmt.Errorf("the line needs the stored rows of %v, which a node does not show during a migration, or before its upgrade", from)
+	case from.order != nil && !c.hasPieces():
 		return nil, fmt.Errorf("%v is transactional, and ignores the timestamps by which later writes would win", from)
 	case c.timestamp < r.watch.Truncated:
 		return nil, fmt.Errorf("%v was truncated after the change, so a write would bring rows back", from)
@@ -94,6 +110,8 @@ func (r *replay) readChange(from *changeReader, rec *rowfile.Record) (*change, e
 type fileCounts struct {
 	Counts
 	chosen, leftOut Kinds
+	// latest is the latest timestamp that a revert gives to pieces, or 0.
+	latest int64
 }
 
 // check reads up to the given number of lines, and returns an error if one must be refused. It previews the first ones.
@@ -130,6 +148,9 @@ func (r *replay) check(ctx context.Context, l *Load, file string, lines int64, p
 		default:
 			counts.Loaded++
 			counts.chosen[kindOfLine(&rec)]++
+			if c.hasPieces() {
+				counts.latest = max(counts.latest, revertTime(c.timestamp))
+			}
 		}
 	}
 	return counts, ctx.Err()

@@ -10,6 +10,9 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // Revert takes back the changes of a change file. All later writes and deletions stay.
@@ -21,6 +24,8 @@ type Revert struct {
 	Only []string
 	// Revive accepts that rows come back which the application has deleted since, if a deletion was conditional or the tombstones may be purged.
 	Revive bool
+	// Force puts old values into a row that has been inserted again since.
+	Force bool
 	// Preview is as in Edit.
 	Preview io.Writer
 }
@@ -43,7 +48,7 @@ func (r *Revert) Run(ctx context.Context) (Counts, error) {
 	if err != nil {
 		return Counts{}, err
 	}
-	changes.reverts, changes.revives, changes.only = true, r.Revive, r.Only
+	changes.reverts, changes.revives, changes.forces, changes.only = true, r.Revive, r.Force, r.Only
 	l := changes.loadOf(r.File, r.File+".revert"+rejectsSuffix)
 	// A person may have edited or joined the file, so any line can be the one that is refused.
 	found, err := changes.check(ctx, l, file, math.MaxInt64, cmp.Or(r.Preview, io.Discard))
@@ -64,6 +69,14 @@ func (r *Revert) Run(ctx context.Context) (Counts, error) {
 		if err := os.Rename(file, r.File); err != nil {
 			return Counts{}, err
 		}
+	}
+	// A timestamp in the future would win over the application's next writes.
+	now, err := src.serverTime(ctx)
+	if err == nil {
+		err = backoff.Sleep(ctx, time.Duration(min(found.latest-now, microsPerSecond))*time.Microsecond)
+	}
+	if err != nil {
+		return Counts{}, err
 	}
 	return l.Run(ctx)
 }

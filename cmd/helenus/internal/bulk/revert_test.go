@@ -33,8 +33,7 @@ func (b *bed) createBoth(definition string, writes ...string) {
 
 // TestRevertTakesBackOneKind deletes a partition by mistake, while the application inserts and updates others.
 func TestRevertTakesBackOneKind(t *testing.T) {
-	harness.Bubble(t, func(t *testing.T) {
-		b := newBed(t, 1)
+	onBothServers(t, func(_ *testing.T, b *bed) {
 		const insert, all = "INSERT INTO %s (p, c, s, v) VALUES ", "SELECT JSON * FROM k.t"
 		b.createBoth("(p int, c int, s int STATIC, v int, PRIMARY KEY (p, c))", insert+"(1, 1, 1, 1)", insert+"(2, 1, 2, 2)")
 		d := b.mistake("DELETE FROM k.t WHERE p = 1", fmt.Sprintf(insert, "k.t")+"(3, 1, 3, 3)", "UPDATE k.t SET s = 5, v = 5 WHERE p = 2 AND c = 1")
@@ -57,8 +56,7 @@ func TestRevertTakesBackOneKind(t *testing.T) {
 }
 
 func TestAddedColumnIsNullInTheSource(t *testing.T) {
-	harness.Bubble(t, func(t *testing.T) {
-		b := newBed(t, 1)
+	onBothServers(t, func(_ *testing.T, b *bed) {
 		b.createBoth("(p int PRIMARY KEY, a int, v int)", "UPDATE %s SET v = 1 WHERE p IN (1, 2)")
 		d := b.mistake("DELETE FROM k.t WHERE p = 1")
 		b.run("ALTER TABLE k.t ADD (note text, z int)", "UPDATE k.t SET note = 'later' WHERE p = 2")
@@ -74,8 +72,7 @@ func TestAddedColumnIsNullInTheSource(t *testing.T) {
 }
 
 func TestBackdatedDifferenceIsListed(t *testing.T) {
-	harness.Bubble(t, func(t *testing.T) {
-		b := newBed(t, 1)
+	onBothServers(t, func(_ *testing.T, b *bed) {
 		b.createBoth("(p int PRIMARY KEY, a int, v int)", "UPDATE %s SET a = 1, v = 1 WHERE p IN (1, 2, 3)")
 		d := b.mistake(fmt.Sprint("UPDATE k.t USING TIMESTAMP ", time.Now().Add(time.Second).UnixMicro(), " SET v = 2 WHERE p = 1"), "UPDATE k.t SET v = 2 WHERE p = 2")
 		b.run("UPDATE k.t SET v = 2 WHERE p = 3")

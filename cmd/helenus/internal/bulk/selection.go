@@ -27,6 +27,8 @@ type selection struct {
 	nullTests []int
 	// stamps has the position of each column's write times, which its TTLs follow. It is 0 if they are not selected.
 	stamps []int
+	// storedAt and deletedAt are the positions of storedSelector and deletedSelector, or 0.
+	storedAt, deletedAt int
 	// sieve is nil unless the server can test the filter on single rows. The method prepare sets it.
 	sieve *tableio.Sieve
 }
@@ -63,6 +65,22 @@ func (q *selection) addStamps(columns []int) {
 		q.stamps[i] = len(q.selectors)
 		q.selectors = append(q.selectors, "writetime("+name+")", "ttl("+name+")")
 	}
+}
+
+// addPieces selects the stored row, if the server shows it.
+func (q *selection) addPieces(ctx context.Context) error {
+	shows, err := q.showsPieces(ctx)
+	if shows {
+		q.storedAt = q.add(storedSelector)
+	}
+	return err
+}
+
+// clone returns a copy of the selection, to which further selectors can be added.
+func (q *selection) clone() *selection {
+	c := *q
+	c.selectors, c.stamps = slices.Clone(q.selectors), slices.Clone(q.stamps)
+	return &c
 }
 
 func (q *selection) text() string {

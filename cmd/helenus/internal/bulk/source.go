@@ -25,6 +25,8 @@ type source struct {
 	// id is nil for a view, and so is grace.
 	id, grace []byte
 	comment   string
+	// asking holds a value while a job uses the session.
+	asking chan struct{}
 }
 
 // openSource describes a table. The caller closes the session.
@@ -32,7 +34,7 @@ func openSource(ctx context.Context, s Server, name TableName) (_ *source, err e
 	if !isQuorum(s.Level) {
 		return nil, fmt.Errorf("rows that are read at %v may be stale: give at least --consistency LOCAL_QUORUM", s.Level)
 	}
-	src, l := new(source), &Load{Server: s, TableName: name}
+	src, l := &source{asking: make(chan struct{}, 1)}, &Load{Server: s, TableName: name}
 	if src.session, err = l.open(ctx); err != nil {
 		return nil, err
 	}
@@ -123,7 +125,10 @@ func (s *source) checkWritable() error {
 }
 
 // checkUnmasked returns an error if the server hides values of the table from the user. A write would then store the masks.
+// Each job calls it again after it has read rows, because a mask may be new.
 func (s *source) checkUnmasked(ctx context.Context) error {
+	s.asking <- struct{}{}
+	defer func() { <-s.asking }()
 	hidden, err := hiddenColumns(ctx, s.session, s.load.TableName)
 	if err == nil && len(hidden) > 0 {
 		err = fmt.Errorf("column %s of %v is masked, and the role %s lacks the permission UNMASK", hidden[0], s, s.session.Target.Client.User)

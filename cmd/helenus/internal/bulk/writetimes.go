@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // unknown stands for a write time or a TTL that the file lacks. The server then takes its default.
@@ -52,19 +53,9 @@ func (c *cell) isUniform() bool {
 // addTimed writes the current row, whose scope is s, with one INSERT for each distinct stamp. Static values get an INSERT of their own, so
 // that they do not keep the row alive. A row without values gets the stamp "bare".
 func (j *loadJob) addTimed(ctx context.Context, s *scope, bare stamp) error {
-	var whole []int
-	hasValues := false
-	for i := j.row.keys; i < len(j.cells); i++ {
-		c, of := &j.cells[i], &j.columns[i]
-		if c.value.Unset {
-			continue
-		}
-		hasValues = hasValues || of.scope == s
-		if c.isUniform() && (!of.isList() || c.stamp(0).time == unknown) {
-			whole = append(whole, i)
-		} else if err := j.addElements(ctx, c, of); err != nil {
-			return err
-		}
+	whole, hasValues, err := j.addTimedElements(ctx, s)
+	if err != nil {
+		return err
 	}
 	if !hasValues {
 		j.addInsert(&s.timedInsert, s, func(int) bool { return false }, bare.values()...)
@@ -74,6 +65,44 @@ func (j *loadJob) addTimed(ctx context.Context, s *scope, bare stamp) error {
 		j.addInsert(&in.timedInsert, in, func(i int) bool { return slices.Contains(group, i) }, j.cells[group[0]].stamp(0).values()...)
 	}
 	return nil
+}
+
+// addMarked is addTimed for a row whose marker is known. Its stamp is nil if the row has none, and only that stamp is written by an INSERT.
+func (j *loadJob) addMarked(ctx context.Context, marker *stamp, bare stamp) error {
+	whole, hasValues, err := j.addTimedElements(ctx, &j.row)
+	if err != nil {
+		return err
+	}
+	if marker == nil && !hasValues { // the row's values are part of its new key, or are not copied
+		marker = &bare
+	}
+	if marker != nil {
+		joins := func(i int) bool {
+			return slices.Contains(whole, i) && j.columns[i].scope == &j.row && j.cells[i].stamp(0) == *marker
+		}
+		j.addInsert(&j.row.timedInsert, &j.row, joins, marker.values()...)
+		whole = sliceutil.Filter(whole, func(i int) bool { return !joins(i) })
+	}
+	j.addUpdates(whole)
+	return nil
+}
+
+// addTimedElements writes those values of the current row that need a statement for each element, and returns the columns of the others.
+// The result "hasValues" says whether the scope has any value.
+func (j *loadJob) addTimedElements(ctx context.Context, s *scope) (whole []int, hasValues bool, err error) {
+	for i := j.row.keys; i < len(j.cells) && err == nil; i++ {
+		c, of := &j.cells[i], &j.columns[i]
+		if c.value.Unset {
+			continue
+		}
+		hasValues = hasValues || of.scope == s
+		if c.isUniform() && (!of.isList() || c.stamp(0).time == unknown) {
+			whole = append(whole, i)
+		} else {
+			err = j.addElements(ctx, c, of)
+		}
+	}
+	return whole, hasValues, err
 }
 
 // groupByStamp divides columns of the current row into those that one statement can write.
@@ -128,6 +157,9 @@ func (j *loadJob) addElements(ctx context.Context, c *cell, of *column) error {
 	oldest := slices.MinFunc(all, func(a, b element) int { return cmp.Compare(a.time, b.time) }).time
 	name := tableio.Quoted(of.Name)
 	clearing := j.update(of, name+" = ?", stamp{oldest - 1, 0}, []byte(nil))
+	if c.paths != nil {
+		return j.completeByPaths(ctx, of, clearing, all, c.paths)
+	}
 	if of.of.Kind == types.List {
 		return j.completeList(ctx, of, clearing, all)
 	}

@@ -149,6 +149,7 @@ func RevertCommand() *cobra.Command {
 	preview := addDryRun(cmd)
 	var r bulk.Revert
 	cmd.Flags().StringSliceVar(&r.Only, "only", nil, "the kinds of changes to take back: deletions, insertions, updates")
+	cmd.Flags().BoolVar(&r.Force, "force", false, "put old values into a row that was inserted again since, as an application that updates by INSERT needs")
 	cmd.Flags().BoolVar(&r.Revive, "revive", false, "after delete --conditional or gc_grace_seconds, bring rows back even if the application has deleted them again")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := bulk.ParseTableName(args[0])

@@ -78,7 +78,7 @@ func CopyCommand() *cobra.Command {
 	p.add(cmd, &c.Pair)
 	addMargin(cmd, &c.Margin)
 	preview := addDryRun(cmd)
-	cmd.Flags().BoolVar(&c.PartialTimes, "partial-times", false, "copy rows that have only their key, although CQL does not tell whether they expire")
+	cmd.Flags().BoolVar(&c.PartialTimes, "partial-times", false, "copy rows that have only their key, although a server other than Helenus does not tell whether they expire")
 	cmd.Flags().StringVar(&c.Rejects, "rejects", "", "file for the rejected rows; the progress is kept beside it (default: in the working directory)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := p.read(cmd, &c.Pair, args); err != nil {
@@ -131,6 +131,9 @@ func DiffCommand() *cobra.Command {
 				summary += ": " + found.Kinds.String()
 			}
 			fmt.Fprintln(s.Bar, summary)
+			if found.LeftOut > 0 {
+				fmt.Fprintf(s.Bar, "%d more rows are left out, because their writes have other times\n", found.LeftOut)
+			}
 			if found.Unlisted > 0 {
 				fmt.Fprintf(s.Bar, "%v has %d more rows, which are not listed, because it lacks the key of %v\n", d.Target, found.Unlisted, d.Source)
 			}
