@@ -106,7 +106,8 @@ func (a *admission) inherit(members []map[string]string) error {
 		return ConfigError{err}
 	}
 	a.cfg.Protections.Untold = len(members) == 0 && a.cfg.LoginsUnnamed()
-	if a.announce(lines); len(lines) == 0 && !a.cfg.Protections.Untold && !a.cfg.Protections.AwaitsRoles {
+	a.announce(lines)
+	if len(lines) == 0 && !a.cfg.Protections.Untold && !a.cfg.Protections.AwaitsRoles {
 		return nil
 	}
 	return a.cfg.RememberProtections(a.node.FS, a.node.Dir)

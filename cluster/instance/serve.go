@@ -319,7 +319,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		First: access.FirstRole{
 			Name: cfg.Superuser.Name, Password: cfg.Superuser.Password, Exists: cfg.KeptLogins(), Alone: !n.HasPeers(),
 			// In a cluster that was founded with a password, the founder creates the first role.
-			Awaited: cfg.Protections.AwaitsRoles || n.HasPeers() && n.Schemas.AuthFollowsRing(),
+			Awaited: cfg.Protections.AwaitsRoles || (n.HasPeers() && n.Schemas.AuthFollowsRing()),
 		},
 
 		CIDRModeNamed: cfg.CIDRModeNamed, Locked: native.insight.RoleLocked, Changed: func() { wake.Up(rolesChanged) },

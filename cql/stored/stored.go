@@ -123,9 +123,9 @@ func (r Row) Cells(column string) (cells []Piece) {
 func (r Row) Deletions(column string, static bool) func(path []byte) Piece {
 	whole, byPath := Piece{Time: NoTime}, map[string]Piece{}
 	for _, p := range r {
-		covers := p.Kind == DeletedPartition || p.Kind == DeletedRow && !static ||
-			p.Column == column && (p.Kind == DeletedColumn || p.Kind == DeletedMarker)
-		if covers && p.Time > whole.Time {
+		ofRow := p.Kind == DeletedPartition || (p.Kind == DeletedRow && !static)
+		ofColumn := p.Column == column && (p.Kind == DeletedColumn || p.Kind == DeletedMarker)
+		if (ofRow || ofColumn) && p.Time > whole.Time {
 			whole = p
 		}
 		if p.Column == column && p.Kind == DeletedCell {

@@ -9,5 +9,5 @@ var firstStartBugs = []bug{
 	{"first start: the progress is saved before its rows", firstStart + "/mark.go", "m.syncRows()", "error(nil)", firstStart, "TestProgressFollowsItsRows"},
 	{"first start: replicas miss rows", firstStart + "/firststart.go", "s.node.Node.Founding.Spread(ctx)", "error(nil)", firstStart, "TestAbsentReplica"},
 	{"first start: a restart passes over a wrong statement", firstStart + "/mark.go", "m.rejected = true", "", firstStart, "TestWrongStatement"},
-	{"first start: the default account appears", "planner/access/access.go", "!ok && (first.isOwn() || first.Exists && !first.Alone)", "first.Name == \"none\"", "./cluster/instance", "TestNoDefaultAccountBesideFirstRole"},
+	{"first start: the default account appears", "planner/access/access.go", "first.isOwn() || (first.Exists && !first.Alone) || ", "", "./cluster/instance", "TestNoDefaultAccountBesideFirstRole"},
 }

@@ -162,7 +162,8 @@ func (m *Manager) ensureSuperuser(ctx context.Context, loopback bool, timestamp 
 		return err
 	}
 	// The first role can seem to be missing just after a new node has taken its range. The default account must not take its place.
-	if first := m.o.First; !ok && (first.isOwn() || first.Exists && !first.Alone || first.Awaited && first.Password == "") {
+	first := m.o.First
+	if !ok && (first.isOwn() || (first.Exists && !first.Alone) || (first.Awaited && first.Password == "")) {
 		return nil
 	}
 	if !ok {

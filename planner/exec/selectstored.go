@@ -133,7 +133,7 @@ func (l *pieceList) addCells(r *row.Row, columns []*schema.Column) {
 			if !c.IsLive(l.now) {
 				p.Kind, p.Path = stored.DeletedCell, stored.HashPath(c.Path)
 			}
-			if c.IsTombstone() || p.IsLive() && c.TTL > 0 {
+			if c.IsTombstone() || (p.IsLive() && c.TTL > 0) {
 				p.Expiry = c.Local
 			}
 			l.add(p)

@@ -78,7 +78,7 @@ func isSame(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == 
 // written returns the columns that a change writes.
 func (c *change) written() (columns []int) {
 	for i, v := range c.new {
-		differs := !isSame(c.old[i].value, v.value) || c.hasPieces() && !slices.Equal(c.old[i].expiry, v.expiry)
+		differs := !isSame(c.old[i].value, v.value) || (c.hasPieces() && !slices.Equal(c.old[i].expiry, v.expiry))
 		if v.known && (c.kind == inserted || c.old[i].known) && differs {
 			columns = append(columns, i)
 		}

@@ -59,6 +59,9 @@ type comparing struct {
 	isPartial bool
 	// backdated is the write time up to which the source has all of the target's writes, unless they were dated back. It may be unknown.
 	backdated int64
+	// truncated is the time of the target's last TRUNCATE, or 0. floors is the result of readDrops. Both are set only if pieces are compared.
+	truncated int64
+	floors    []int64
 }
 
 // Run compares. After an error, an equal Diff continues, unless it writes to a stream.

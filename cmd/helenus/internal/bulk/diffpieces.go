@@ -26,7 +26,13 @@ func (r *comparing) planPieces(ctx context.Context, from, to *source) error {
 		}
 	}
 	r.layout.pieces = true
-	return nil
+	watch, _, err := to.watch(ctx)
+	if err != nil {
+		return err
+	}
+	r.truncated = watch.Truncated
+	r.floors, err = to.readDrops(ctx)
+	return err
 }
 
 // haveSamePieces reports whether two results of storedSelector differ at most in their timestamps.
@@ -56,8 +62,8 @@ type undoing struct {
 	unplaced string
 }
 
-// takesBack reports whether a difference with the given timestamp is taken back. A piece that has gone without a trace, as by a TRUNCATE,
-// is. The parameter "arrived" is the second in which a node has taken a deletion, or 0.
+// takesBack reports whether a difference with the given timestamp is taken back. A piece that has gone without a trace is.
+// The parameter "arrived" is the second in which a node has taken a deletion, or 0.
 func (u *undoing) takesBack(timestamp, arrived int64, name string) bool {
 	lead := timestamp/microsPerSecond - arrived
 	switch {
@@ -84,6 +90,18 @@ func (u *undoing) isDeletedBefore(old *piece, deletion stored.Piece) bool {
 	return deletion.Kind != stored.DeletedColumn && deletion.Time >= old.time && deletion.Time < u.Since.UnixMicro()
 }
 
+// emptiedAt returns the time of a TRUNCATE or of the DROP of a column that can have removed a piece, or "unknown".
+func (u *undoing) emptiedAt(c *column, old *piece) int64 {
+	at := u.truncated
+	if c != markerColumn {
+		at = max(at, u.floors[u.layout.find(c.Name)])
+	}
+	if at == 0 || at+time.Millisecond.Microseconds() < old.time { // the server tells both times in milliseconds
+		return unknown
+	}
+	return at
+}
+
 // undo returns the pieces that a column of the target would have, from those of the source and its own.
 func (u *undoing) undo(c *column, olds, news []piece) (all []piece) {
 	deletionOf, name := u.target.Deletions(c.Name, u.static), "column "+c.Name
@@ -106,7 +124,7 @@ func (u *undoing) undo(c *column, olds, news []piece) (all []piece) {
 		default:
 			deletion := deletionOf(old.path)
 			if deletion.Time < old.time { // that deletion is not what has removed the piece
-				deletion.Time = unknown
+				deletion = stored.Piece{Time: u.emptiedAt(c, old)}
 			}
 			if u.takesBack(deletion.Time, deletion.Expiry, name) {
 				kept = old
@@ -161,8 +179,7 @@ func (r *comparing) changeOfPieces(old, row, key [][]byte, s *scope) (_ *change,
 func (u *undoing) kind(s *scope) string {
 	t, atEnd := u.layout.table, 0
 	for _, p := range u.target {
-		inScope := p.Kind == stored.Marker && s == &t.row || p.Kind == stored.Cell && t.find(p.Column) >= 0 && t.columns[t.find(p.Column)].scope == s
-		if inScope && p.Time <= u.timestamp {
+		if p.IsLive() && t.scopeOfPiece(p) == s && p.Time <= u.timestamp {
 			atEnd++
 		}
 	}

@@ -148,7 +148,8 @@ func TestUndoOfDrawnHistories(t *testing.T) {
 				h, logs := newHistories(&generator{Rand: harness.Rand(seed), bed: b}, options), make([][]string, historiesOfSeed)
 				h.play(logs, 16, "t", "model")
 				copied, err := b.copy("t", "old", "").Run(harness.Context(t))
-				if b.must(err); copied.Rejected > 0 {
+				b.must(err)
+				if copied.Rejected > 0 {
 					t.Fatal(b.read("old.rejected"))
 				}
 				h.judge("after the copy", "old", logs, nil)
@@ -162,7 +163,8 @@ func TestUndoOfDrawnHistories(t *testing.T) {
 				h.play(logs, 2, "t", "model")
 				time.Sleep(time.Second)
 				found, err := d.Run(harness.Context(t))
-				if b.must(err); found.Listed == 0 {
+				b.must(err)
+				if found.Listed == 0 {
 					t.Fatal("the diff has found nothing")
 				}
 				h.play(logs, 1, "t", "model")

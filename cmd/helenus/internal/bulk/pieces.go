@@ -147,6 +147,15 @@ func markerOf(r stored.Row) []piece {
 	return []piece{{value: []byte{}, time: m.Time, expiry: m.Expiry}}
 }
 
+// scopeOfPiece returns the scope of a marker or a cell. A column that was added during the run counts as one of the row.
+func (t *table) scopeOfPiece(p stored.Piece) *scope {
+	i := t.find(p.Column)
+	if i < 0 {
+		return &t.row
+	}
+	return t.columns[i].scope
+}
+
 // comparePaths orders the pieces of a column. Paths with different bytes can be equal, as the decimals 1.0 and 1.00 are.
 func (c *column) comparePaths(a, b piece) int {
 	switch {

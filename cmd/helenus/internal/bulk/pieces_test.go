@@ -156,3 +156,52 @@ func TestNewMaskStopsTheCommands(t *testing.T) {
 		b.shows("SELECT JSON v FROM k.t", `{"v": "k.t"}`)
 	})
 }
+
+// TestEmptyingCountsOnlyInTheSpan removes values without a tombstone: before the span, within it, and after it.
+func TestEmptyingCountsOnlyInTheSpan(t *testing.T) {
+	for _, emptying := range [][]string{{"TRUNCATE k.t"}, {"ALTER TABLE k.t DROP v", "ALTER TABLE k.t ADD v int"}} {
+		for when, listed := range map[string]int64{"before": 0, "within": 1, "after": 0} {
+			harness.Bubble(t, func(t *testing.T) {
+				b := newBed(t, 1)
+				b.createBoth("(p int PRIMARY KEY, v int)", "UPDATE %s SET v = 1 WHERE p = 1")
+				statements := map[string][]string{when: emptying}
+				time.Sleep(time.Second)
+				b.run(statements["before"]...)
+				d := b.mistake(statements["within"]...)
+				b.run(statements["after"]...)
+				b.differs(d, Differences{Listed: listed})
+				b.counts(b.revert("t", "diff"), listed, 0)
+				if rows := b.run("SELECT p FROM k.t WHERE v = 1 ALLOW FILTERING").Rows; int64(len(rows)) != listed {
+					t.Errorf("%s %s the span: %d values are back", emptying[0], when, len(rows))
+				}
+			})
+		}
+	}
+}
+
+func TestRevertKeepsElementBesideEqualOne(t *testing.T) {
+	onBothServers(t, func(_ *testing.T, b *bed) {
+		b.run("CREATE TABLE k.t (p int PRIMARY KEY, l list<int>)", "UPDATE k.t SET l = [10, 20] WHERE p = 1")
+		time.Sleep(time.Second)
+		b.counts(b.edit("t", "f", "l = [99]", ""), 1, 0)
+		b.run("UPDATE k.t SET l = [10] + l WHERE p = 1")
+		for range 2 {
+			b.counts(b.revert("t", "f"), 0, 1)
+			b.shows("SELECT JSON l FROM k.t", `{"l": [10, 10, 20]}`)
+		}
+	})
+}
+
+func TestTransactionalRevertKeepsLaterTTL(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
+		b := newBedWith(t, 1, "cql_dialect: '6.0'\n")
+		b.run("CREATE TABLE k.t (p int PRIMARY KEY, e set<int>) WITH transactional_mode = 'full'", "CREATE TABLE k.old (p int PRIMARY KEY, e set<int>)",
+			"UPDATE k.t USING TTL 500 SET e = {4} WHERE p IN (1, 2)")
+		b.counts(b.copy("t", "old", ""), 2, 0)
+		b.differs(b.mistake("UPDATE k.t USING TTL 500 SET e = e + {2} WHERE p IN (1, 2)"), Differences{Listed: 2})
+		b.run("UPDATE k.t SET e = e + {4} WHERE p = 1")
+		b.counts(b.revert("t", "diff"), 1, 1)
+		time.Sleep(time.Hour)
+		b.shows("SELECT JSON p, e FROM k.t", `{"p": 1, "e": [4]}`)
+	})
+}

@@ -65,11 +65,7 @@ func (j *loadJob) completeList(ctx context.Context, of *column, clearing tableio
 	if _, err := j.out.Execute(ctx, clearing.Text, clearing.Values, true); err != nil {
 		return err
 	}
-	old, err := j.stored(ctx, of)
-	present := map[string]int{}
-	for _, v := range valuetext.Parts(of.of, old) {
-		present[string(v)]++
-	}
+	present, err := j.countElements(ctx, of, wanted[0].time)
 	var run [][]byte // missing elements with the same stamp
 	for i := 0; i < len(wanted) && err == nil; i++ {
 		e := wanted[i]
@@ -83,6 +79,30 @@ func (j *loadJob) completeList(ctx context.Context, of *column, clearing tableio
 		}
 	}
 	return err
+}
+
+// countElements counts the stored elements of a list by their values. In a change, only those with its timestamp count, because the
+// application may have added an equal one since.
+func (j *loadJob) countElements(ctx context.Context, of *column, timestamp int64) (map[string]int, error) {
+	counts := map[string]int{}
+	if j.changes == nil {
+		list, err := j.stored(ctx, of)
+		for _, v := range valuetext.Parts(of.of, list) {
+			counts[string(v)]++
+		}
+		return counts, err
+	}
+	query := fmt.Sprintf("SELECT %s, writetime(%[1]s) FROM %v%s LIMIT 1", tableio.Quoted(of.Name), j.load.TableName, of.scope.where)
+	res, err := j.out.Execute(ctx, query, j.withKey(of), true)
+	for _, row := range res.Rows {
+		times := valuetext.Parts(expiriesType, row[1])
+		for i, v := range valuetext.Parts(of.of, row[0]) {
+			if i < len(times) && isSame(times[i], numberOrNull(timestamp)) {
+				counts[string(v)]++
+			}
+		}
+	}
+	return counts, err
 }
 
 // completeByPaths is completeList for a server that takes the paths of elements, which keep them in their order. An application that writes
@@ -124,7 +144,8 @@ func missingElements(wanted []element, paths [][]byte, present []piece) []elemen
 	unmatched := map[string][]element{}
 	for _, e := range wanted {
 		path, value := string(paths[e.position]), string(e.parts[0])
-		if isWanted[path] = true; !isStored[path] {
+		isWanted[path] = true
+		if !isStored[path] {
 			unmatched[value] = append(unmatched[value], e)
 		}
 	}

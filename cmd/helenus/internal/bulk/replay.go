@@ -21,6 +21,8 @@ type replay struct {
 	reverts, revives, forces bool
 	// present reads a row with its pieces, and has each column at its position in the table. It is nil unless the server shows pieces.
 	present *selection
+	// floors is the result of readDrops. It is set together with "present".
+	floors []int64
 	// only is Revert.Only.
 	only []string
 	// lookAgainAfter, unless 0, is how long after a deletion a second pass looks for a write that has outlived it.
@@ -47,7 +49,8 @@ func newReplay(ctx context.Context, target *source) (*replay, error) {
 		r.present.addColumn(i)
 	}
 	r.present.deletedAt = r.present.add(deletedSelector)
-	return r, nil
+	r.floors, err = target.readDrops(ctx)
+	return r, err
 }
 
 // loadOf returns the Load that replays a change file.

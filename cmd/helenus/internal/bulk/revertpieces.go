@@ -1,6 +1,7 @@
 package bulk
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -45,10 +46,8 @@ func (t *table) pieceWrites(c *change, now int64) (all []pieceWrite) {
 			if from.equals(to) {
 				continue
 			}
-			w := pieceWrite{of: of, to: to}
-			if to == nil {
-				w.path = from.path
-			} else if w.path = to.path; to.expiry > 0 && to.expiry <= now {
+			w := pieceWrite{of: of, path: cmp.Or(to, from).path, to: to}
+			if to != nil && to.expiry > 0 && to.expiry <= now {
 				w.to = nil
 			}
 			if from != nil || w.to != nil {
@@ -126,6 +125,8 @@ type presentRow struct {
 	*selection
 	values [][]byte
 	pieces stored.Row
+	// floors is the result of readDrops.
+	floors []int64
 }
 
 // readPresent reads the rows of the changes with the given positions. The result has an element for each change, which is nil for the others.
@@ -137,7 +138,7 @@ func (j *loadJob) readPresent(ctx context.Context, changes []*change, chosen []i
 			found, err := lookUp(ctx, &j.out.Link, q, s, sliceutil.Map(part, func(n int) [][]byte { return changes[n].key })...)
 			for i := 0; i < len(found) && err == nil; i++ {
 				if found[i] != nil { // otherwise the line lacks a part of its key
-					rows[part[i]] = &presentRow{selection: q, values: found[i]}
+					rows[part[i]] = &presentRow{selection: q, values: found[i], floors: j.load.replay.floors}
 					rows[part[i]].pieces, err = stored.Parse(found[i][q.deletedAt])
 				}
 			}
@@ -163,6 +164,9 @@ func (r *presentRow) sift(writes []pieceWrite, end int64, static bool) (open []p
 			}
 		}
 		time, isDone := deletedAt(w.path).Time, w.to == nil
+		if of != markerColumn {
+			time = max(time, r.floors[r.find(of.Name)])
+		}
 		if i, found := slices.BinarySearchFunc(present, piece{path: w.path}, of.comparePaths); found {
 			time, isDone = present[i].time, w.isDoneBy(present[i])
 		}
@@ -185,6 +189,20 @@ func (w pieceWrite) isDoneBy(p piece) bool {
 	return w.to != nil && isSame(w.to.value, p.value) && max(w.to.expiry-p.expiry, p.expiry-w.to.expiry) <= slack
 }
 
+// checkUnchanged returns an error if a column that a change writes as a whole has other pieces than its old version. A condition
+// compares only values, and would let the write take back a later TTL.
+func (r *presentRow) checkUnchanged(c *change) error {
+	for _, i := range c.written() {
+		of := &r.columns[i]
+		for then, now := range of.pairs(of.split(c.old[i]), of.piecesOf(r.values[i], r.pieces, of.Name)) {
+			if !then.equals(now) {
+				return errWrittenMeanwhile
+			}
+		}
+	}
+	return nil
+}
+
 // isClaimed reports whether the writes would put an old value into a row that somebody has inserted after the timestamp "end".
 func (r *presentRow) isClaimed(writes []pieceWrite, end int64) bool {
 	marker := r.pieces.Marker()
@@ -195,8 +213,7 @@ func (r *presentRow) isClaimed(writes []pieceWrite, end int64) bool {
 // hasLater reports whether the row itself has a piece that was written after the timestamp "end".
 func (r *presentRow) hasLater(end int64) bool {
 	return slices.ContainsFunc(r.pieces, func(p stored.Piece) bool {
-		i := r.find(p.Column)
-		return p.IsLive() && p.Time > end && (i < 0 || r.columns[i].scope == &r.row)
+		return p.IsLive() && p.Time > end && r.scopeOfPiece(p) == &r.row
 	})
 }
 
@@ -205,7 +222,7 @@ func (r *presentRow) hasLater(end int64) bool {
 func (r *presentRow) isChangedAfter(deletion *change) bool {
 	return slices.ContainsFunc(r.pieces, func(p stored.Piece) bool {
 		i := r.find(p.Column)
-		counts := p.Kind == stored.Marker || i >= 0 && (r.columns[i].scope == &r.row || deletion.old[i].known)
+		counts := p.Kind == stored.Marker || (i >= 0 && (r.columns[i].scope == &r.row || deletion.old[i].known))
 		return counts && p.Time > deletion.timestamp
 	})
 }
@@ -225,6 +242,9 @@ func (j *loadJob) revertPieces(ctx context.Context, c *change, r *presentRow, li
 		c.kind = updated
 	} else if isRemoved && r.hasLater(end) {
 		missed = errRowStays
+	}
+	if j.order != nil && missed == nil && len(writes) > 0 {
+		missed = r.checkUnchanged(c)
 	}
 	switch {
 	case r.isClaimed(writes, end) && !j.load.replay.forces:
