@@ -70,13 +70,20 @@ func (r *Revert) Run(ctx context.Context) (Counts, error) {
 			return Counts{}, err
 		}
 	}
-	// A timestamp in the future would win over the application's next writes.
-	now, err := src.serverTime(ctx)
-	if err == nil {
-		err = backoff.Sleep(ctx, time.Duration(min(found.latest-now, microsPerSecond))*time.Microsecond)
-	}
-	if err != nil {
+	if err := src.awaitWritesUpTo(ctx, found.latest); err != nil {
 		return Counts{}, err
 	}
 	return l.Run(ctx)
+}
+
+// revertMargin is how long after its timestamp a write of the application may arrive, if a revert is to see it.
+const revertMargin = 3 * time.Second
+
+// awaitWritesUpTo waits until the writes with timestamps up to the given one have arrived. That is at most a second ahead.
+func (s *source) awaitWritesUpTo(ctx context.Context, timestamp int64) error {
+	now, err := s.serverTime(ctx)
+	if err != nil {
+		return err
+	}
+	return backoff.Sleep(ctx, time.Duration(min(timestamp-now, microsPerSecond))*time.Microsecond+revertMargin)
 }
