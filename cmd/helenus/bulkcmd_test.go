@@ -65,6 +65,8 @@ func TestExitCodesOfManyRows(t *testing.T) {
 		{"diff ks.t ks.u", bulkcmd.ExitRejected},
 		{"revert ks.u FILE", 0},
 		{"diff ks.t ks.u", 0},
+		{"copy ks.t ks.u --rejects FILE.copy", 0},
+		{"delete ks.u FILE.gone --where v=10 --margin 0s", 0},
 		{"copy ks.t ks.u --rejects FILE.copy", bulkcmd.ExitRejected},
 		{"delete ks.u FILE.2", cli.ExitUsage},
 		{"update ks.u FILE.2 --set v=1 --where=", cli.ExitUsage},
