@@ -245,6 +245,9 @@ func (j *loadJob) revertPieces(ctx context.Context, c *change, r *presentRow, li
 	}
 	if j.order != nil && missed == nil && len(writes) > 0 {
 		missed = r.checkUnchanged(c)
+		if writes[0].of != markerColumn { // a later marker must stay
+			c.newMarker = c.oldMarker
+		}
 	}
 	switch {
 	case r.isClaimed(writes, end) && !j.load.replay.forces:
