@@ -69,7 +69,7 @@ func (ops *Service) scrubIndex(ctx context.Context, m *compaction.Manager, entri
 	}
 	defer ops.opts.Salvager.LeaveAlone(t)()
 	found, err := m.Examine(ctx, entries.ID)
-	if len(found) > 0 {
+	if err == nil && len(found) > 0 {
 		err = ops.RebuildIndex(ctx, t, name)
 	}
 	if err != nil {
@@ -154,7 +154,7 @@ func (ops *Service) scrubTable(ctx context.Context, m *compaction.Manager, t *sc
 		err = ops.opts.Salvager.GiveUp(t)
 	}
 	why := scrubbed
-	if err == nil && len(found) > 0 {
+	if len(found) > 0 {
 		why = damageLeftOut
 	}
 	_, failure := ops.follow(ctx, why, t)
